@@ -15,7 +15,7 @@ func TestRemediesAreCommands(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ofSystem := regexp.MustCompile(`^(systemctl (start|reload) madang|` +
+	ofSystem := regexp.MustCompile(`^(systemctl (start|reload) madang|systemctl start systemd-journald|` +
 		`journalctl (-k|-u madang) -n \d+|df -h|timedatectl)$`)
 	for _, name := range alert.Names() {
 		remedy := alert.Alert{Name: name, Node: "NODE"}.Remedy()

@@ -4,6 +4,8 @@ import (
 	"io"
 	"log/slog"
 	"os"
+	"os/signal"
+	"syscall"
 
 	"github.com/madang-chat/madang/cmd/cli/shell"
 	"github.com/madang-chat/madang/node/app"
@@ -18,15 +20,22 @@ func newLogger(c *config.Config, w io.Writer) (*logs.Logger, *slog.LevelVar) {
 	return logs.New(w, logs.Options{Format: c.Log.Format, Level: level, Node: app.NodeName(c)}), level
 }
 
-// withLog runs a node with its log, and writes the last lines before it returns. A JSON log gets the error as a line.
+// withLog runs a node with its log, and writes the last lines before it returns. A JSON log and the journal get
+// the error as a line.
 func withLog(c *config.Config, stderr io.Writer, run func(*slog.Logger, *slog.LevelVar) error) error {
-	log, level := newLogger(c, stderr)
+	out, hasProcess := stderr, stderr == os.Stderr
+	if hasProcess {
+		// Go would end the process when stdout or stderr loses its reader. Children would inherit an ignored signal.
+		signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
+		out = logs.Stderr()
+	}
+	log, level := newLogger(c, out)
 	defer log.Close()
-	if stderr == os.Stderr { // the node has the process: libraries that use package log, such as net/http, write here too
+	if hasProcess { // Libraries that use package log, such as net/http, write here too.
 		slog.SetDefault(log.Logger)
 	}
 	err := run(log.Logger, level)
-	if err == nil || c.Log.Format != "json" {
+	if err == nil || (c.Log.Format != "json" && out == stderr) {
 		return err
 	}
 	log.Error("the node ends with an error", "err", err)

@@ -170,6 +170,18 @@ tests:
               summary: The SSO provider does not confirm users. The log of the leader has the reason.
   - interval: 1m
     input_series:
+      - {series: 'madang_alert{job="good", instance="n1", name="log_failing"}', values: '0+0x20'}
+      - {series: 'madang_alert{job="bad", instance="n1", name="log_failing"}', values: '0 1+0x20'}
+    alert_rule_test:
+      - {eval_time: 0m, alertname: MadangLogFailing, exp_alerts: []}
+      - eval_time: 10m
+        alertname: MadangLogFailing
+        exp_alerts:
+          - exp_labels: {severity: warning, job: bad, instance: n1, name: log_failing}
+            exp_annotations:
+              summary: The node cannot write its log. Start the program that reads it.
+  - interval: 1m
+    input_series:
       - {series: 'madang_certificate_expiry_timestamp_seconds{job="good", instance="n1"}', values: '700000+0x20'}
       - {series: 'madang_certificate_expiry_timestamp_seconds{job="bad", instance="n1"}', values: '500000+0x20'}
     alert_rule_test:

@@ -73,6 +73,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The SSO provider does not confirm users. The log of the leader has the reason.
+      - alert: MadangLogFailing
+        expr: madang_alert{name="log_failing"} == 1
+        labels: {severity: warning}
+        annotations:
+          summary: The node cannot write its log. Start the program that reads it.
       - alert: MadangCertificateExpiring
         expr: madang_certificate_expiry_timestamp_seconds - time() < 7 * 86400
         labels: {severity: warning}

@@ -36,6 +36,7 @@ const (
 	LimitReached        = "limit_reached"
 	JWKSOld             = "jwks_old"
 	OtherCluster        = "other_cluster"
+	LogFailing          = "log_failing"
 	ReloadFailed        = "reload_failed"
 	Error               = "error"
 	NodeFailed          = "node_failed"
@@ -107,6 +108,7 @@ var rules = map[string]rule{
 	LimitReached:        {remedy: readLog},
 	JWKSOld:             {remedy: readLog},
 	OtherCluster:        {remedy: readLog},
+	LogFailing:          {remedy: "systemctl start systemd-journald"},
 	ReloadFailed:        {remedy: "madang config --check --config /etc/madang/madang.yaml"},
 	Error:               {remedy: readLog},
 	NodeFailed:          {remedy: readLog},

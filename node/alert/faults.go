@@ -32,6 +32,7 @@ type Facts struct {
 	KeysFetched     time.Time         // zero = never
 	ClockFault      string            // It says why an operator should check the clocks.
 	ReloadError     error
+	LogError        error         // why the log takes no lines
 	BackupLag       time.Duration // of the continuous backup; a follower has one only if the leader writes none
 	IsBackupRefused bool          // BackupError says what the operator must do
 	BackupError     error         // its cause
@@ -223,6 +224,11 @@ func (m *Monitor) ownFaultsLocked(facts *Facts, now time.Time) (faults []*fault)
 	}
 	if facts.HasKeySet && now.Sub(facts.KeysFetched) > jwksAge {
 		add(JWKSOld, "The node cannot fetch auth.jwt.jwks_url. Tokens of new keys fail, and those of withdrawn keys work.").grace = faultGrace
+	}
+	if err := facts.LogError; err != nil {
+		f := add(LogFailing, "The node cannot write its log: %v. It keeps serving, but lines are lost or delayed. "+
+			"Start the program that reads the log. If that program read a pipe, restart the node too.", err)
+		f.grace = evaluateEvery
 	}
 	if err := facts.ReloadError; err != nil {
 		add(ReloadFailed, "The last reload failed, so old settings are in use. Correct the files, and reload again.").detail = err.Error()

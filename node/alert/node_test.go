@@ -18,6 +18,7 @@ func TestFaultsOfOneNode(t *testing.T) {
 		DiskStalled:         {Facts{IsDiskStalled: true}, 0},
 		CertificateExpiring: {Facts{Certificates: []string{"Renew it."}}, 0},
 		JWKSOld:             {Facts{HasKeySet: true}, 30},
+		LogFailing:          {Facts{LogError: errors.New("broken pipe")}, 5},
 		ReloadFailed:        {Facts{ReloadError: errors.New("line 3")}, 0},
 	} {
 		story(t, name, 1, func(w *world) {

@@ -81,6 +81,7 @@ func (a *App) alertFacts() alert.Facts {
 		FailingWebhooks: a.webhooks.Failing(), Certificates: a.certificateFaults(), ReloadError: a.reloadError(), Panics: panics.Total(),
 	}
 	f.FailingPushes = a.pushSender.Failing()
+	f.LogError = a.events.OutputFault()
 	f.SSOFailure = a.sso.Failing()
 	f.RetentionLoss = a.waitingRetentions()
 	f.IsMemoryLow = a.memory.isAlerting.Load()

@@ -22,7 +22,8 @@ func (a *App) openEvents(log *slog.Logger, backlog logs.Backlog) {
 	a.metrics.MustRegister(eventCounters{a})
 	if backlog != nil {
 		a.metrics.MustRegister(prometheus.NewCounterFunc(prometheus.CounterOpts{
-			Name: "madang_log_lines_dropped_total", Help: "Lines that were not logged because stderr was blocked.",
+			Name: "madang_log_lines_dropped_total",
+			Help: "Lines that were not logged because stderr was blocked or had no reader.",
 		}, func() float64 { return float64(backlog.Dropped()) }))
 	}
 }

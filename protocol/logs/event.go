@@ -117,10 +117,16 @@ var kinds = map[string]kind{
 // a room reads it every few seconds.
 const RoomRead = "room.read"
 
+// isTooFrequent reports whether the event is a refusal with status 429, which a caller can repeat without any limit.
+func (e *Event) isTooFrequent() bool {
+	code := problem.Code(e.Code)
+	return code == problem.RateLimited || code == problem.SlowMode
+}
+
 // kind returns the properties of the event.
 func (e *Event) kind() kind {
 	k := kinds[e.Name]
-	k.folds = k.folds || e.Name == Audit && e.Action == RoomRead
+	k.folds = k.folds || (e.Name == Audit && (e.Action == RoomRead || e.isTooFrequent()))
 	if e.Name == ClientDisconnected && (e.Reason == ReasonFlood || e.Reason == ReasonStalled) {
 		k.class = troubleLines
 	}

@@ -255,5 +255,13 @@ func (e *Events) Counts() map[Counter]uint64 {
 	return maps.Clone(e.counts)
 }
 
+// OutputFault returns why the log takes no lines now, or nil.
+func (e *Events) OutputFault() error {
+	if e == nil || e.backlog == nil {
+		return nil
+	}
+	return e.backlog.Fault()
+}
+
 // CanAudit reports whether the log has space for audit lines. If not, the caller must refuse what would cause one.
 func (e *Events) CanAudit() bool { return e == nil || e.backlog == nil || !e.backlog.IsFull() }

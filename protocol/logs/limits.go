@@ -48,6 +48,9 @@ func keyOf(e *Event) foldKey {
 	case ListenerRefused:
 		return foldKey{name: e.Name, what: e.Listener, cause: e.Reason}
 	case Audit:
+		if e.isTooFrequent() { // It has had no effect, so its targets need no lines of their own.
+			return foldKey{name: e.Name, who: e.By, what: e.Action, cause: e.Code}
+		}
 		return foldKey{name: e.Name, who: e.By, what: e.Target, cause: e.As}
 	}
 	if e.isOfGuest() { // a guest gets a new name with each connection

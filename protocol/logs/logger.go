@@ -4,7 +4,7 @@
 //	                      │
 //	slog.Logger ─────> handler: adds node; gives each key one place and one type
 //	                      │
-//	                   text or JSON ──> queue ──> stderr
+//	                   text or JSON ──> queue ──> stderr, or the journal
 //
 // docs/operate/logs.md describes the events and their keys.
 package logs
@@ -71,6 +71,8 @@ type Backlog interface {
 	IsFull() bool
 	// Dropped returns how many lines the queue has dropped.
 	Dropped() uint64
+	// Fault returns why the output takes no lines now, or nil.
+	Fault() error
 }
 
 // BacklogOf returns the queue behind a logger of New, or nil for any other logger.

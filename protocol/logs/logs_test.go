@@ -5,12 +5,15 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"net/netip"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -20,6 +23,7 @@ import (
 type output struct {
 	open      chan struct{}
 	isFailing atomic.Bool
+	isUnread  atomic.Bool // the reader has exited
 
 	mu      sync.Mutex
 	written bytes.Buffer
@@ -34,6 +38,9 @@ func (o *output) String() string {
 func (o *output) Write(p []byte) (int, error) {
 	if <-o.open; o.isFailing.Load() {
 		return 0, errors.New("no space left")
+	}
+	if o.isUnread.Load() {
+		return 0, &fs.PathError{Op: "write", Path: "/dev/stderr", Err: syscall.EPIPE}
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -153,6 +160,9 @@ func TestBlockedOutputLosesNoAuditLine(t *testing.T) {
 		if audits < 90 || audits > 100 {
 			t.Errorf("the queue is full after %d audit lines", audits)
 		}
+		if err := events.OutputFault(); !errors.Is(err, errBlocked) {
+			t.Errorf("the fault of a blocked output is %v", err)
+		}
 		out.isFailing.Store(true)
 		close(out.open)
 		time.Sleep(time.Minute + time.Millisecond)
@@ -163,6 +173,45 @@ func TestBlockedOutputLosesNoAuditLine(t *testing.T) {
 		}
 		if got := out.lines(t, LogDropped); len(got) != 1 || got[0]["suppressed"] != float64(100-len(out.lines(t, ""))) {
 			t.Errorf("dropped: %v", got)
+		}
+	})
+}
+
+func TestOutputWithoutAReaderRefusesNoCall(t *testing.T) {
+	withLog(t, slog.LevelInfo, func(t *testing.T, out *output, log *Logger, events *Events) {
+		const audits = 200 // more than auditBytes
+		out.isUnread.Store(true)
+		close(out.open)
+		for range audits {
+			events.Record(Event{Name: Audit, Action: strings.Repeat("x", 64<<10)})
+			synctest.Wait()
+		}
+		dropped, fault := BacklogOf(log.Logger).Dropped(), events.OutputFault()
+		if !events.CanAudit() || dropped != audits || !errors.Is(fault, syscall.EPIPE) {
+			t.Errorf("audits: %t; %d lines are dropped; fault: %v", events.CanAudit(), dropped, fault)
+		}
+		out.isUnread.Store(false) // A named pipe can get a new reader.
+		log.Info("back")
+		got := out.lines(t, LogDropped)
+		if len(got) != 1 || got[0]["suppressed"] != float64(audits) || events.OutputFault() != nil {
+			t.Errorf("dropped: %v; fault: %v", got, events.OutputFault())
+		}
+	})
+}
+
+func TestAuditLinesOfStatus429AreCountedPerMinute(t *testing.T) {
+	withLog(t, slog.LevelInfo, func(t *testing.T, out *output, _ *Logger, events *Events) {
+		close(out.open)
+		for i := range 100 {
+			for _, code := range []string{"rate_limited", "forbidden", "ok"} {
+				events.Record(Event{Name: Audit, By: "chat/svc~a", Action: "mod.ban", Target: strconv.Itoa(i), Code: code})
+			}
+		}
+		events.Record(Event{Name: Audit, By: "chat/svc~b", Action: "mod.ban", Code: "rate_limited"})
+		time.Sleep(foldTime + time.Second)
+		lines := out.lines(t, Audit)
+		if last := lines[len(lines)-1]; len(lines) != 203 || last["suppressed"] != 99.0 || last["code"] != "rate_limited" {
+			t.Errorf("%d lines, and the last one is %v", len(lines), last)
 		}
 	})
 }

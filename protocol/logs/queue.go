@@ -1,16 +1,19 @@
 package logs
 
 import (
+	"bytes"
+	"errors"
 	"io"
 	"math"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/madang-chat/madang/internal/wakeup"
 )
 
-// A line is dropped when so many bytes wait for the output. Audit lines are never dropped. Instead the node refuses the
-// calls that cause them while auditBytes wait.
+// A line is dropped when so many bytes wait for the output. Audit lines are dropped only if the output has lost its
+// reader. Otherwise the node refuses the calls that cause them while auditBytes wait.
 const (
 	infoBytes    = 1 << 20
 	warningBytes = 2 << 20
@@ -31,6 +34,7 @@ type queue struct {
 	lines    []byte
 	waiting  int // bytes in lines and in the running write
 	dropped  uint64
+	failure  error // of the newest write
 	isClosed bool
 }
 
@@ -79,9 +83,9 @@ func (q *queue) run(report func(dropped uint64)) {
 			return
 		}
 		q.mu.Lock()
-		dropped, hasSpace := q.dropped, q.waiting < infoBytes
+		dropped, works := q.dropped, q.faultLocked() == nil
 		q.mu.Unlock()
-		if dropped > reported && hasSpace {
+		if dropped > reported && works {
 			report(dropped - reported)
 			reported = dropped
 		}
@@ -95,13 +99,19 @@ func (q *queue) take() (lines []byte, isClosed bool) {
 	return lines, q.isClosed
 }
 
-// write repeats a failed write until it succeeds. It returns false if it fails after the queue was closed.
+// write retries a failed write until it succeeds, but drops the lines if the output has no reader, which may never
+// return. It returns false if a write fails after the queue was closed.
 func (q *queue) write(lines []byte) bool {
 	for {
 		n, err := q.out.Write(lines)
-		lines = lines[n:]
 		q.mu.Lock()
+		if errors.Is(err, syscall.EPIPE) || errors.Is(err, syscall.ECONNRESET) {
+			q.dropped += uint64(bytes.Count(lines[n:], []byte("\n")))
+			n = len(lines)
+		}
+		lines = lines[n:]
 		q.waiting -= n
+		q.failure = err
 		isClosed := q.isClosed
 		q.mu.Unlock()
 		if len(lines) == 0 || err != nil && isClosed {
@@ -130,6 +140,22 @@ func (q *queue) IsFull() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return q.waiting >= auditBytes
+}
+
+var errBlocked = errors.New("its reader is too slow or blocked")
+
+// Fault implements Backlog.
+func (q *queue) Fault() error {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.faultLocked()
+}
+
+func (q *queue) faultLocked() error {
+	if q.failure == nil && q.waiting >= infoBytes {
+		return errBlocked
+	}
+	return q.failure
 }
 
 // Dropped implements Backlog.

@@ -163,6 +163,7 @@ export const en = {
     webhook_failing: 'Webhook is failing',
     certificate_expiring: 'Certificate expires soon',
     jwks_old: 'JWT keys are outdated',
+    log_failing: 'The log cannot be written',
     reload_failed: 'Reload failed',
     error: 'Errors in the log',
     node_failed: 'Node failed',

@@ -157,6 +157,7 @@ export const ko: Texts = {
     webhook_failing: '웹훅 전송 실패',
     certificate_expiring: '인증서 만료 임박',
     jwks_old: 'JWT 키 갱신 지연',
+    log_failing: '로그 기록 실패',
     reload_failed: '설정 다시 읽기 실패',
     error: '로그에 오류 발생',
     node_failed: '노드 오류 종료',
