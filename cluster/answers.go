@@ -71,10 +71,7 @@ func (p *proposer) advance() {
 	}
 	p.sent = max(p.sent, p.head)
 	p.window.recordAnswers(clock.Now(), p.head-from, p.tail-p.head)
-	if full := p.full.Load(); full != nil && !p.isFullLocked() {
-		p.full.Store(nil)
-		close(*full)
-	}
+	p.reopenLocked()
 	if p.head == p.tail && len(p.ring) > 1<<16 {
 		p.ring = make([]command, 256)
 	}

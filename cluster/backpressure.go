@@ -7,7 +7,7 @@ func (p *proposer) isOverloaded() bool {
 }
 
 func (p *proposer) isFullLocked() bool {
-	return p.bytes >= p.limits.pendingBytes || p.tail-p.head >= p.window.limit
+	return p.bytes >= p.limits.pendingBytes || p.tail-p.head >= p.window.capacity()
 }
 
 // space returns nil while there is space for commands. Otherwise it returns a channel that is closed when there is
@@ -22,7 +22,8 @@ func (p *proposer) space() <-chan struct{} {
 func (p *proposer) freeCommands() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return int(p.window.limit - min(p.tail-p.head, p.window.limit))
+	capacity := p.window.capacity()
+	return int(capacity - min(p.tail-p.head, capacity))
 }
 
 func (p *proposer) pending() (commands int, bytes int64) {
@@ -39,6 +40,11 @@ func (p *proposer) setPending(bytes int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.limits.pendingBytes = bytes
+	p.reopenLocked()
+}
+
+// reopenLocked lets waiting callers continue if there is space.
+func (p *proposer) reopenLocked() {
 	if full := p.full.Load(); full != nil && !p.isFullLocked() {
 		p.full.Store(nil)
 		close(*full)

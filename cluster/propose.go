@@ -366,6 +366,7 @@ func (p *proposer) wait() {
 			p.pace.took = clock.Since(f.began)
 			if err == nil {
 				p.window.recordCommit(p.pace.took, uint64(f.cargo.commands), f.pending)
+				p.reopenLocked()
 			}
 			if f.isBatch && err == nil {
 				p.batchTimes.add(p.pace.took)

@@ -24,11 +24,18 @@ const (
 	// only half of the window, so with half of queueTime the window would never grow.
 	shortestProof = queueTime / 4
 	proofMemory   = 4 * time.Second // after which a proven rate has faded to a third
+
+	// A wait of up to harmlessWait needs no check, since a correct window delays commands about as much.
+	harmlessWait    = 2 * queueTime
+	checkDelayEvery = 10 * time.Second
 )
 
 // window is the number of waiting commands from which callers wait. It is as many as the log can answer in one span, so
 // that an admitted command waits for one span. A fixed number would slow a fast or distant node down, or let every
 // command of a slow node wait for seconds.
+//
+// A full window never has the quick flight that shows that a delay has passed, because its own queue takes the delay's
+// place. So while commands wait long, the window drains from time to time, as BBR does to measure the round trip.
 type window struct {
 	rate   float64 // answers a second, averaged over a span
 	proven float64 // the best rate of one flight, fading with time
@@ -37,6 +44,9 @@ type window struct {
 	limit  uint64 // the size, or more while commands that bypass the window keep it full
 
 	delays [4]time.Duration // the fixed delay according to each of the newest flights; fewer could be one pause
+
+	checkedAt time.Time // when the wait was last harmless, a flight had no queue, or a drain timed out
+	drainEnd  time.Time // when the running drain times out; zero = none
 }
 
 func newWindow() *window { return &window{size: idlePending, limit: idlePending} }
@@ -45,6 +55,10 @@ func newWindow() *window { return &window{size: idlePending, limit: idlePending}
 func (w *window) span() time.Duration {
 	return queueTime + delaysWithoutQueue*min(w.fixedDelay(), maxFixedDelay)
 }
+
+// lateAfter returns the time from which a flight is late. A full window makes flights take about one span, so a span
+// that has been widened needs a margin.
+func (w *window) lateAfter() time.Duration { return w.span() + 2*w.fixedDelay() }
 
 // fixedDelay returns the part of a commit that fewer commands would not shorten, such as a sync or a round trip.
 func (w *window) fixedDelay() time.Duration { return slices.Min(w.delays[:]) }
@@ -57,13 +71,38 @@ func (w *window) fixedDelay() time.Duration { return slices.Min(w.delays[:]) }
 func (w *window) recordCommit(took time.Duration, carried, pending uint64) {
 	w.proven = max(w.proven, float64(carried)/max(took, shortestProof).Seconds())
 	delay := min(took, w.fixedDelay())
-	// A full window makes flights take about one span, so a span that has been widened needs a margin.
-	isLate := took > w.span()+2*w.fixedDelay()
-	if isLate && float64(pending)-turnsPending < 0.9*w.proven*took.Seconds() {
+	// The flight must also be late without its queue, or the turns alone would pass for a delay.
+	forQueue := min(took*9/10, took-w.lateAfter())
+	if forQueue > 0 && float64(pending)-turnsPending < w.proven*forQueue.Seconds() {
 		delay = took / 2 // Under load, a flight also waits for the one before it.
 	}
 	copy(w.delays[1:], w.delays[:])
 	w.delays[0] = delay
+	if pending <= minPending+turnsPending {
+		w.checkedAt, w.drainEnd = w.at, time.Time{}
+	}
+}
+
+// capacity returns the number of waiting commands from which callers wait now.
+func (w *window) capacity() uint64 {
+	if !w.drainEnd.IsZero() {
+		return minPending
+	}
+	return w.limit
+}
+
+// scheduleDrain starts a drain when the fixed delay is due for a check. Commands that bypass the window can keep it
+// from getting empty, so a drain times out when its first commands are late.
+func (w *window) scheduleDrain(waiting uint64) {
+	switch isDraining := !w.drainEnd.IsZero(); {
+	case isDraining && w.at.After(w.drainEnd):
+		w.checkedAt, w.drainEnd = w.at, time.Time{}
+	case isDraining:
+	case w.span() <= harmlessWait || float64(waiting) <= w.rate*harmlessWait.Seconds():
+		w.checkedAt = w.at
+	case w.at.Sub(w.checkedAt) > checkDelayEvery:
+		w.drainEnd = w.at.Add(w.lateAfter())
+	}
 }
 
 // recordAnswers resizes the window after the log has answered commands, and pending ones still wait.
@@ -78,4 +117,5 @@ func (w *window) recordAnswers(now time.Time, answers, pending uint64) {
 	w.size = min(max(uint64(max(w.rate, w.proven)*span), least), maxPending)
 	// Sessions and calls do not wait for the window, so they could keep it closed for ever.
 	w.limit = min(max(w.size, pending+(answers+3)/4), maxPending)
+	w.scheduleDrain(pending + answers)
 }

@@ -106,3 +106,43 @@ func TestCommandsThatBypassTheWindowLeaveSpace(t *testing.T) {
 		t.Errorf("after 100 answers, %d commands may follow; want 25", w.limit-pending)
 	}
 }
+
+// A turn exceeds the window, so each flight of a full window takes a little longer than the span.
+func TestTurnsAreNoFixedDelay(t *testing.T) {
+	const perCommand = 5 * time.Millisecond
+	w := newWindow()
+	w.recordCommit(50*perCommand, 50, 50)
+	for range 10 {
+		w.recordCommit(66*perCommand, 33, 66)
+	}
+	if w.span() != queueTime {
+		t.Errorf("the span is %v", w.span())
+	}
+}
+
+func TestWideWindowDrainsToCheckItsDelay(t *testing.T) {
+	for name, isEmptied := range map[string]bool{"the delay has passed": true, "commands bypass the window": false} {
+		w, now := newWindow(), time.Unix(1e9, 0)
+		w.delays, w.at, w.checkedAt = [4]time.Duration{time.Second, time.Second, time.Second, time.Second}, now, now
+		wide := w.span()
+		runUntil := func(isDraining bool) (took time.Duration) {
+			for ; (w.capacity() == minPending) != isDraining && took < time.Minute; took += time.Second / 4 {
+				now = now.Add(time.Second / 4)
+				w.recordAnswers(now, 100, 1700)
+				w.recordCommit(wide, 100, 1700)
+			}
+			return took.Truncate(time.Second)
+		}
+		if took := runUntil(true); took != checkDelayEvery || w.span() != wide {
+			t.Errorf("%s: the drain begins after %v, with a span of %v", name, took, w.span())
+		}
+		if isEmptied {
+			w.recordCommit(10*time.Millisecond, 16, 20)
+			if w.span() != queueTime+40*time.Millisecond || w.capacity() == minPending {
+				t.Errorf("%s: the span is %v, and the window %d", name, w.span(), w.capacity())
+			}
+		} else if took := runUntil(false); took != 6*time.Second || runUntil(true) != checkDelayEvery {
+			t.Errorf("%s: the drain ends after %v, or the next one is not on time", name, took)
+		}
+	}
+}
