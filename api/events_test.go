@@ -97,7 +97,8 @@ func TestEvents(t *testing.T) {
 			say(fmt.Sprint("m", i+1))
 		}
 		e := r.follow(t, srv.URL, "carol", "/rooms/pub/events?after=3")
-		if ct := e.resp.Header.Get("Content-Type"); e.resp.StatusCode != 200 || ct != "text/event-stream" || e.resp.Header.Get("Cache-Control") != "no-store" {
+		ct, caching := e.resp.Header.Get("Content-Type"), e.resp.Header.Get("Cache-Control")
+		if e.resp.StatusCode != 200 || ct != "text/event-stream" || caching != "private, no-store" {
 			t.Fatalf("%d %s", e.resp.StatusCode, ct)
 		}
 		e.want("4 ", `"seq":4,`, `"text":"m4"`)

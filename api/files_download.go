@@ -20,7 +20,8 @@ const (
 	filePolicy = "sandbox; default-src 'none'; img-src 'self'; media-src 'self'; style-src 'unsafe-inline'; frame-ancestors 'none'"
 
 	// A browser must not write a file to its disk, because nothing can remove it there when the login is revoked.
-	fileCaching   = "no-store"
+	// Some CDNs obey only private.
+	fileCaching   = "private, no-store"
 	avatarCaching = "private, max-age=86400"
 
 	recheckInterval = time.Second // between checks of the reader's rights during a download

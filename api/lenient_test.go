@@ -188,7 +188,8 @@ func TestETag(t *testing.T) {
 	r.do("alice", "POST /rooms/priv/messages", "one")
 	w := r.do("alice", page, "")
 	tag := w.Header().Get("ETag")
-	if h := w.Header(); w.Code != 200 || len(tag) != 34 || h.Get("Cache-Control") != "no-store" || !strings.Contains(h.Get("Vary"), "Authorization") {
+	if h := w.Header(); w.Code != 200 || len(tag) != 34 || h.Get("Cache-Control") != "private, no-store" ||
+		!strings.Contains(h.Get("Vary"), "Authorization") {
 		t.Fatalf("%d %v", w.Code, h)
 	}
 	for _, known := range []string{tag, "W/" + tag, `"other", ` + tag} {
@@ -198,7 +199,7 @@ func TestETag(t *testing.T) {
 	}
 	w = r.do("carol", page, "", "If-None-Match: "+tag)
 	r.refused(w, 403, problem.NotMember, "")
-	if h := w.Header(); h.Get("ETag") != "" || h.Get("Cache-Control") != "no-store" {
+	if h := w.Header(); h.Get("ETag") != "" || h.Get("Cache-Control") != "private, no-store" {
 		t.Errorf("a refusal can be stored: %v", h)
 	}
 	r.do("alice", "POST /rooms/priv/messages", "two")
@@ -208,7 +209,7 @@ func TestETag(t *testing.T) {
 	for _, line := range []string{"GET /health", "HEAD /rooms/priv/export", "GET /rooms/priv/events?wait=0", "POST /sync"} {
 		w := httptest.NewRecorder()
 		r.ServeHTTP(w, request("alice", line, ""))
-		if h := w.Header(); h.Get("ETag") != "" || h.Get("Cache-Control") != "no-store" {
+		if h := w.Header(); h.Get("ETag") != "" || h.Get("Cache-Control") != "private, no-store" {
 			t.Errorf("%s: %v", line, h)
 		}
 	}

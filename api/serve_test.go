@@ -64,7 +64,7 @@ func TestHeaders(t *testing.T) {
 		h := r.do("alice", line, "").Header()
 		for name, want := range map[string]string{
 			"X-Content-Type-Options":       "nosniff",
-			"Cache-Control":                "no-store",
+			"Cache-Control":                "private, no-store",
 			"Content-Security-Policy":      "default-src 'none'; frame-ancestors 'none'",
 			"Referrer-Policy":              "no-referrer",
 			"Cross-Origin-Resource-Policy": "same-origin",

@@ -214,7 +214,8 @@ func (p *Pages) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (f *file) serve(w http.ResponseWriter, r *http.Request, name, policy string) {
 	h := w.Header()
 	h.Set("Content-Type", f.kind)
-	h.Set("Cache-Control", "no-cache") // the browser asks each time whether its copy is still the newest
+	// A cache asks each time whether its copy is still the newest. Fastly obeys only the max-age.
+	h.Set("Cache-Control", "no-cache, max-age=0")
 	if strings.HasPrefix(name, hashedPath) {
 		h.Set("Cache-Control", "public, max-age=31536000, immutable")
 	}
@@ -245,6 +246,6 @@ func (f *file) serve(w http.ResponseWriter, r *http.Request, name, policy string
 // redirect sends the browser to a relative address, since a proxy may serve the node under another path.
 func redirect(w http.ResponseWriter, to string) {
 	w.Header().Set("Location", to)
-	w.Header().Set("Cache-Control", "no-store")
+	w.Header().Set("Cache-Control", "private, no-store")
 	w.WriteHeader(http.StatusFound)
 }

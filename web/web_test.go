@@ -163,7 +163,7 @@ func TestOnlyADesksSitesFrameThePanel(t *testing.T) {
 func TestBrowsersKeepOnlyHashedFiles(t *testing.T) {
 	p, hashed := New(nil), 0
 	for name := range p.files {
-		want := "no-cache"
+		want := "no-cache, max-age=0"
 		if strings.HasPrefix(name, hashedPath) {
 			want = "public, max-age=31536000, immutable"
 			hashed++

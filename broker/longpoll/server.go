@@ -161,7 +161,7 @@ func (s *Server) respond(w http.ResponseWriter, body []byte, err error) {
 	h := w.Header()
 	h.Set("Content-Type", contentType)
 	h.Set("Content-Length", strconv.Itoa(len(body)))
-	h.Set("Cache-Control", "no-store, no-transform")
+	h.Set("Cache-Control", "private, no-store, no-transform")
 	h.Set("X-Content-Type-Options", "nosniff")
 	_, _ = w.Write(body) // the client repeats a request whose response is lost
 }

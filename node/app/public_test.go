@@ -112,8 +112,9 @@ func TestOperatorsThingsArePrivate(t *testing.T) {
 
 // strict are the headers that every answer of the web listener must have, with the beginning of their values.
 var strict = map[string]string{
-	"X-Content-Type-Options": "nosniff", "Cache-Control": "no-store", "Content-Security-Policy": "default-src 'none'; frame-ancestors 'none'",
-	"Referrer-Policy": "no-referrer", "Cross-Origin-Resource-Policy": "",
+	"X-Content-Type-Options": "nosniff", "Cache-Control": "private, no-store",
+	"Content-Security-Policy": "default-src 'none'; frame-ancestors 'none'",
+	"Referrer-Policy":         "no-referrer", "Cross-Origin-Resource-Policy": "",
 }
 
 // checkStrict checks the headers of an answer. If the request is not valid HTTP, net/http answers by itself, without

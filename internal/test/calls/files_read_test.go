@@ -33,7 +33,7 @@ func TestOnlyHarmlessTypesAreInline(t *testing.T) {
 			for name, value := range map[string]string{
 				"Content-Type": want, "X-Content-Type-Options": "nosniff", "Content-Security-Policy": "sandbox; default-src 'none';",
 				"Content-Disposition":          disposition + `; filename="_ _a_.png"; filename*=UTF-8''%EA%B0%80%20%22a%22.png`,
-				"Cross-Origin-Resource-Policy": "cross-origin", "Cache-Control": "no-store", "ETag": `"` + f.SHA256,
+				"Cross-Origin-Resource-Policy": "cross-origin", "Cache-Control": "private, no-store", "ETag": `"` + f.SHA256,
 				"Referrer-Policy": "no-referrer",
 			} {
 				if !strings.HasPrefix(h.Get(name), value) {
@@ -69,7 +69,7 @@ func TestRanges(t *testing.T) {
 		c.refused(c.ask(c.ann, line, "", `If-Match: "other"`), "conflict", "If-Match")
 		resp = c.open(c.ann, "HEAD /rooms/club/files/"+f.ID, nil)
 		if resp.ContentLength != 10 || resp.Header.Get("Accept-Ranges") != "bytes" ||
-			resp.Header.Get("Cache-Control") != "no-store" {
+			resp.Header.Get("Cache-Control") != "private, no-store" {
 			t.Error(resp.Header)
 		}
 	})
