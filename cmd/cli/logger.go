@@ -35,11 +35,14 @@ func withLog(c *config.Config, stderr io.Writer, run func(*slog.Logger, *slog.Le
 		slog.SetDefault(log.Logger)
 	}
 	err := run(log.Logger, level)
-	if err == nil || (c.Log.Format != "json" && out == stderr) {
-		return err
+	isJSON := c.Log.Format == "json"
+	if err != nil && (isJSON || out != stderr) { // After a stop of journald, stderr leads nowhere.
+		log.Error("the node ends with an error", "err", err)
 	}
-	log.Error("the node ends with an error", "err", err)
-	return shell.Reported(err)
+	if err != nil && isJSON {
+		return shell.Reported(err)
+	}
+	return err
 }
 
 // announce says where the node listens: in a JSON log as a line, since collectors read stdout too, and otherwise as a banner.
