@@ -29,7 +29,7 @@ import java.time.Duration
 
 /** TestApp is the sample with the address of the [Radio]. */
 class TestApp : ChatApp() {
-    public override val serverUrl get() = System.getProperty("madang.radio")!!
+    override val serverUrl get() = System.getProperty("madang.radio")!!
     private val callbacks = ArrayList<ActivityLifecycleCallbacks>()
 
     override fun registerActivityLifecycleCallbacks(callback: ActivityLifecycleCallbacks) {

@@ -9,7 +9,7 @@ import java.io.File
 open class ChatApp : Application() {
     lateinit var chat: Chat
         private set
-    protected open val serverUrl get() = getString(R.string.server_url)
+    open val serverUrl get() = getString(R.string.server_url)
 
     override fun onCreate() {
         super.onCreate()

@@ -2,6 +2,7 @@ package madang.sample
 
 import android.app.Activity
 import android.content.Intent
+import android.os.Bundle
 import android.widget.Toast
 import kotlinx.coroutines.CancellationException
 import kotlinx.coroutines.CoroutineScope
@@ -21,6 +22,11 @@ abstract class Screen : Activity() {
 
     /** Collects the flows that the screen shows. It runs from each start to the next stop. */
     protected abstract suspend fun watch()
+
+    override fun onCreate(state: Bundle?) {
+        super.onCreate(state)
+        if (state == null) attempt { askForLocalNetwork((application as ChatApp).serverUrl) }
+    }
 
     override fun onStart() {
         super.onStart()
