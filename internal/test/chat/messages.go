@@ -78,6 +78,7 @@ func Fill(t testing.TB, c *mqtttest.Client, room string, from, n int) {
 			t.Fatalf("publish: %v %#x %s", err, ack.ReasonCode, ack.Properties.ReasonString)
 		}
 	}
+	sim.AfterWrite()
 }
 
 // Collect reads n messages and checks that they are the entries from to from+n-1 of the room, in order.

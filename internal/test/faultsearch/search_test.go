@@ -27,7 +27,7 @@ var (
 func TestSearch(t *testing.T) {
 	try := func(seed uint64) bool {
 		return t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
-			sim.Always(t, func(t *testing.T) { newWorld(t, seed).search() })
+			sim.Always(t, func(t *testing.T) { sim.Race(func() { newWorld(t, seed).search() }) })
 		})
 	}
 	if *duration == 0 {

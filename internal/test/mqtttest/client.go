@@ -158,6 +158,7 @@ func TryDial(t testing.TB, at Addresses, o Options) (*Client, error) {
 		return c, fmt.Errorf("refused with %#x %q", c.Connack.ReasonCode, c.Connack.Properties.ReasonString)
 	}
 	go c.read()
+	sim.AfterWrite()
 	return c, nil
 }
 

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/mochi-mqtt/server/v2/packets"
+
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 func (c *Client) write(pk *packets.Packet) error {
@@ -220,6 +222,7 @@ func (c *Client) ask(pk *packets.Packet, typ byte) packets.Packet {
 	if err != nil {
 		c.t.Fatalf("%s/%s: %v", c.o.User, c.o.ClientID, err)
 	}
+	sim.AfterWrite()
 	return answer
 }
 
@@ -263,6 +266,7 @@ func (c *Client) TryPublish(pk packets.Packet) (packets.Packet, error) {
 	if err != nil {
 		return packets.Packet{}, err
 	}
+	defer sim.AfterWrite()
 	return c.Outcome(id, pk.FixedHeader.Qos)
 }
 
@@ -328,6 +332,7 @@ func (c *Client) Disconnect() {
 	c.t.Helper()
 	if err := c.write(&packets.Packet{FixedHeader: packets.FixedHeader{Type: packets.Disconnect}}); err == nil {
 		c.Ended()
+		sim.AfterWrite()
 	}
 	c.Cut()
 }
@@ -341,6 +346,7 @@ func (c *Client) DisconnectAs(reason byte, props func(*packets.Properties)) {
 	}
 	if err := c.write(&pk); err == nil {
 		c.Ended()
+		sim.AfterWrite()
 	}
 }
 

@@ -1,5 +1,6 @@
 // Package sim runs tests in simulated time, on a network in memory. The clock advances only while all goroutines of the
-// test wait. So a timeout costs no real time, and a busy machine changes no result. The order of goroutines still varies.
+// test wait. So a timeout costs no real time, and a busy machine changes no result. The order of goroutines still
+// varies, so the test clients wait for all of them after each write; see AfterWrite and Race.
 //
 // Three rules apply inside Test:
 //
@@ -45,7 +46,7 @@ func Always(t *testing.T, f func(t *testing.T)) {
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(Start))
 		t.Cleanup(func() { time.Sleep(2 * Patience) }) // goroutines that wait for a timeout end
-		f(t)
+		runInOrder(func() { f(t) })
 	})
 }
 

@@ -81,7 +81,7 @@ func walkSeed(t *testing.T, seed uint64, steps int, counts tally) {
 		var stop any
 		sim.Always(t, func(t *testing.T) {
 			defer func() { stop = keepStack(recover()) }() // rapid must get its panics in its own goroutine
-			w.walk(t, machine, steps)
+			sim.Race(func() { w.walk(t, machine, steps) })
 		})
 		if _, hasEnded := stop.(endOfWalk); !hasEnded && stop != nil {
 			panic(stop)

@@ -9,6 +9,8 @@ import (
 	"net/url"
 	"strings"
 	"testing"
+
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 // Caller contains the address of a node and the token of a user. Without a token it is a guest.
@@ -89,6 +91,9 @@ func (c Caller) Send(t testing.TB, line, body string, headers ...string) (status
 	answer, err = io.ReadAll(resp.Body)
 	if err != nil {
 		t.Fatalf("%s: %v", line, err)
+	}
+	if method != http.MethodGet {
+		sim.AfterWrite()
 	}
 	return resp.StatusCode, answer
 }
