@@ -3,7 +3,6 @@ GO       ?= go
 FUZZTIME ?= 30s
 ROUNDS   ?= 30
 DURATION ?= 10m
-BENCH    ?= .
 # Packages, and tests of one package, that run at the same time. These keep two cores busy; more only delay each other.
 PACKAGES ?= 4
 PARALLEL ?= 6
@@ -47,7 +46,7 @@ HELP_GROUPS = \
 	Test the SDKs: test-python test-kotlin test-swift test-dart test-sdks test-mobile ride; \
 	Search for rare bugs: nightly stress walk fault-search fuzz crash chaos upgrade soak soak-messenger; \
 	Static checks: compile systems lint-dense lint-workflows vulnerabilities; \
-	Measure: bench bench-peers bench-hostile bench-crowd bench-live bench-waits load storm trace distance figures growth; \
+	Measure: lab; \
 	Package and release: install package release apk licenses golden test-packages test-release;
 
 .PHONY: help
@@ -63,7 +62,11 @@ help:
 				for (n = 1; n <= split(part[2], names, " "); n++) if (names[n] in text) show(names[n]); \
 			} \
 			for (name in text) { if (!others++) print "\nOther:"; show(name) } \
-		}' $(MAKEFILE_LIST)
+		}' Makefile
+
+.PHONY: lab
+lab: ## list the benchmarks and load tests, which lab/measure.mk defines
+	@awk -F ':[^#]*## ' 'NF == 2 { printf "  %-17s %s\n", $$1, $$2 }' lab/measure.mk
 
 .PHONY: build
 build: ## build bin/madang, one static binary
@@ -366,6 +369,7 @@ soak: ## random load and faults on three nodes for DURATION (10m, up to 24h), to
 	scripts/deps.sh chaos
 	MADANG_SOAK=$(DURATION) $(call measuring-suite,soak,-timeout 26h)
 
+USERS ?= 5000
 RATE  ?= 300
 CHURN ?= 10
 .PHONY: soak-messenger
@@ -393,59 +397,7 @@ golden: ## record logs and data of a new release for compatibility tests: make g
 conformance: build ## the Eclipse Paho suites, from a checkout of eclipse/paho.mqtt.testing: make conformance SUITES=DIR
 	scripts/conformance.sh '$(SUITES)'
 
-.PHONY: bench
-bench: ## Go benchmarks: make bench BENCH=Apply
-	$(GO) test -tags real -run '^$$' -bench '$(BENCH)' -benchmem ./...
-
-.PHONY: trace
-trace: ## the time at which a message passes each step, on one node and on three
-	$(call real-suite,trace,-tags trace -v)
-
-.PHONY: distance
-distance: ## round trips of a message and a CONNECT with 100 ms between nodes, in simulated time, for lab/DESIGN.md
-	$(GO) test -count=1 -v -run '^TestDistance' -parallel 1 ./internal/test/cluster $(ARGS)
-
-.PHONY: figures
-figures: ## times of an upload and of push notifications, for docs/reference/performance.md
-	MADANG_FIGURES=1 $(call measuring-suite,figures)
-
-USERS ?= 5000
-.PHONY: growth
-growth: ## housekeeping with a year of data of USERS (5000) and ten times as many, and an overload
-	MADANG_GROWTH_USERS=$(USERS) $(call measuring-suite,growth,-timeout 4h)
-
-.PHONY: bench-peers
-bench-peers: ## compare with other brokers, into docs/reference/benchmarks.md: make bench-peers ARGS='-rows room -runs 1 -out -'
-	scripts/deps.sh peers
-	$(GO) run ./lab/peers $(ARGS)
-
-.PHONY: bench-waits
-bench-waits: library build ## chat page latency on a slow link, against the last release; 10 minutes: ARGS='--rows visit --trace'
-	scripts/deps.sh browser
-	MADANG_WAITS='$(ARGS)' MADANG_TEST_TOOLS=required $(GO) test -tags real -count=1 -timeout 30m -v -run '^TestWaits$$' ./internal/test/interop
-
-.PHONY: bench-live
-bench-live: library build ## the live layout at 200 messages a second, also on a slow phone or link; 8 minutes: ARGS='--minutes 1'
-	scripts/deps.sh browser
-	node web/test/live-figures.mjs $(ARGS)
-
-.PHONY: bench-crowd
-bench-crowd: ## a crowd arrives at real nodes, as lab/DESIGN.md describes: ARGS='-runs 3 storm reading'
-	MADANG_CROWD='$(ARGS)' $(GO) test -tags real -count=1 -timeout 0 -v -run '^TestBench$$' ./internal/test/load
-
-.PHONY: bench-hostile
-bench-hostile: ## effect of hostile clients on others, compared with mosquitto, into docs/reference/benchmarks.md
-	scripts/deps.sh peers
-	$(GO) run ./lab/peers -hostile -peers mosquitto $(ARGS)
-
-.PHONY: load
-load: ## tests under load with ten times as many clients and packets as in make test-faults
-	MADANG_LOAD=full $(call measuring-suite,load)
-
-CLIENTS ?= 8000
-.PHONY: storm
-storm: ## CLIENTS (8000) stored sessions that reconnect at once after a node failure, with one node and three
-	MADANG_STORM_CLIENTS=$(CLIENTS) $(call measuring-suite,storm)
+include lab/measure.mk
 
 .PHONY: web
 web: web-check ## check and build the pages and the client library, into web/dist

@@ -21,7 +21,7 @@ var (
 // TestWhatIsNamedExists checks that each test, make target, path and link in the documents exists.
 func TestWhatIsNamedExists(t *testing.T) {
 	tests := testNames(t)
-	makefile := read(t, "../Makefile")
+	makefile := read(t, "../Makefile") + read(t, "../lab/measure.mk")
 	for _, file := range documents(t) {
 		text := read(t, file)
 		for _, name := range testName.FindAllString(text, -1) {
