@@ -10,7 +10,7 @@ ignore (
 
 require (
 	filippo.io/age v1.4.0
-	github.com/MicahParks/jwkset v0.13.0
+	github.com/MicahParks/jwkset v1.0.0
 	github.com/bbrks/go-blurhash v1.2.0
 	github.com/cespare/xxhash/v2 v2.3.0
 	github.com/clipperhouse/uax29/v2 v2.7.1
@@ -31,7 +31,7 @@ require (
 	github.com/hashicorp/go-msgpack/v2 v2.1.5
 	github.com/hashicorp/raft v1.8.0
 	github.com/hashicorp/raft-wal v0.4.1
-	github.com/kyokomi/emoji/v2 v2.2.15
+	github.com/kyokomi/emoji/v2 v2.2.18
 	github.com/mholt/acmez/v3 v3.2.0
 	github.com/minio/minio-go/v7 v7.4.1
 	github.com/mochi-mqtt/server/v2 v2.7.9

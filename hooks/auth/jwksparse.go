@@ -64,7 +64,7 @@ func (l *keyList) addJWK(raw json.RawMessage) {
 	if alg == algEd25519 {
 		alg = algEdDSA
 	}
-	m.ALG, m.X5C, m.X5T, m.X5TS256, m.X5U = jwkset.ALG(alg), nil, "", "", ""
+	m.ALG, m.X5C, m.X5T, m.X5TS256, m.X5U = jwkset.Alg(alg), nil, "", "", ""
 	l.add(m.KID, alg, func() (crypto.PublicKey, error) {
 		if err != nil {
 			return nil, err
@@ -72,7 +72,7 @@ func (l *keyList) addJWK(raw json.RawMessage) {
 		if m.USE != "" && m.USE != jwkset.UseSig {
 			return nil, fmt.Errorf("its use is %q, not signing", m.USE)
 		}
-		jwk, err := jwkset.NewJWKFromMarshal(m, jwkset.JWKMarshalOptions{}, jwkset.JWKValidateOptions{})
+		jwk, err := jwkset.NewJWKFromMarshal(m, jwkset.JWKReadOptions{})
 		return jwk.Key(), err
 	})
 }
