@@ -113,7 +113,7 @@ export interface Folder {
   /** find returns the present address of a file, if it exists. */
   find(name: string): string | undefined
   /** read returns a part of a file. Without it, an interrupted upload starts again from its beginning. */
-  read?(name: string, offset: number, length: number): Uint8Array
+  read?(name: string, offset: number, length: number): Uint8Array | Promise<Uint8Array>
   remove(name: string): void
   clear(): void
 }

@@ -34,7 +34,19 @@ jest.mock('expo-file-system', () => {
     open() {
       const bytes = Uint8Array.from(mockDisk.files.get(this.uri) ?? '', letter => letter.charCodeAt(0))
       mockDisk.held++
-      return { offset: 0, readBytes(length: number) { return bytes.slice(this.offset, this.offset + length) }, close() { mockDisk.held-- } }
+      let isOpen = true
+      return {
+        offset: 0,
+        async readBytes(length: number) { // as from Expo 58 on
+          await Promise.resolve()
+          if (!isOpen) throw new Error('the handle is closed')
+          return bytes.slice(this.offset, this.offset + length)
+        },
+        close() {
+          isOpen = false
+          mockDisk.held--
+        },
+      }
     }
     rename(name: string) { this.move(new Entry(this.uri.replace(/[^/]*$/, name))) }
   }

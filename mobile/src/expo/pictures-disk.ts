@@ -47,11 +47,11 @@ export const folder: Pictures['folder'] = name => {
       const file = new File(directory, name)
       return file.exists ? file.uri : undefined
     },
-    read(name, offset, length) {
+    async read(name, offset, length) {
       const handle = new File(directory, name).open()
       try {
         handle.offset = offset
-        return handle.readBytes(length)
+        return await Promise.resolve(handle.readBytes(length)) // From Expo 58 on, it reads on another thread.
       } finally {
         handle.close()
       }
