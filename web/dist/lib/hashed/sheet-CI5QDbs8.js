@@ -1,1 +1,0 @@
-import{Et as e,bn as t}from"./chat-BZY6PGYD.js";function n(n){let r=new CSSStyleSheet;return r.replaceSync(n),function(){let{frame:n}=e();t(()=>{let e=n.current?.getRootNode();e&&!e.adoptedStyleSheets.includes(r)&&(e.adoptedStyleSheets=[...e.adoptedStyleSheets,r])},[])}}export{n as t};
