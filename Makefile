@@ -16,7 +16,9 @@ BUILD_FLAGS = -trimpath -gcflags=all=-dwarf=false
 export CGO_ENABLED = 0
 export GOFLAGS := $(filter-out $(BUILD_FLAGS),$(GOFLAGS)) $(BUILD_FLAGS)
 
-GOLANGCI = $(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.16.0
+# Most linters in golangci-lint are disabled, so their code needs no optimisation. The binary of conda-forge is built
+# with an older Go, and refuses this module.
+GOLANGCI = $(GO) run -gcflags='github.com/...=-N -l -dwarf=false' github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.16.0
 comma    = ,
 CORE     = ./storage/... ./cluster/... ./protocol/... ./hooks/... ./chat/... ./broker/...
 RUNNER   = $(GO) run ./internal/test/runner
@@ -30,7 +32,10 @@ NODE_TEST = MADANG_TEST_TOOLS=required node --test --test-reporter=./web/test/re
 VERSION = $(shell scripts/version.sh)
 
 # Test nodes live briefly and have small heaps, so the garbage collector would take much of their time.
-test test-simulated test-sockets test-portable race race-short stress walk fault-search: export GOGC = 400
+test test-simulated test-sockets test-portable race race-short race-core stress walk fault-search: export GOGC = 400
+# The same holds for the compiler and the linter.
+lint: export GOGC = 400
+lint: export GOMEMLIMIT = 6GiB
 
 .DEFAULT_GOAL := help
 .DELETE_ON_ERROR:
@@ -40,7 +45,7 @@ HELP_GROUPS = \
 	Everyday: run build test lint web docs; \
 	Set up and try: deps node live; \
 	Generate and format: api-types story contract format-sdks; \
-	Test the server: test-real test-faults test-simulated test-sockets test-portable test-full race race-short \
+	Test the server: test-real test-faults test-simulated test-sockets test-portable test-full race race-short race-core \
 		test-clients test-services conformance cover; \
 	Test the pages and the manual: test-library test-stories test-browser test-engines test-hosts test-marketplace test-docs; \
 	Test the SDKs: test-python test-kotlin test-swift test-dart test-sdks test-mobile ride; \
@@ -182,7 +187,8 @@ bin/clients/python/.done: testdata/python/requirements.txt
 
 # Runs tests of web/test/sdks for one client library. All five run the scenarios.
 sdk-test = MADANG_SDK=$(1) $(NODE_TEST) --test-concurrency=2 $(patsubst %,web/test/sdks/%.test.mjs,$(2))
-SCENARIOS = chat messenger network uploads
+ALL_SCENARIOS = chat messenger network uploads
+SCENARIOS ?= $(ALL_SCENARIOS)
 
 VENV = $(CURDIR)/bin/sdk/python
 PYTHON_EXAMPLES = examples/messenger/bot.py examples/bridge/bridge.py examples/import/stream.py
@@ -303,6 +309,11 @@ race: ## the tests of make test with the race detector
 race-short: ## the race detector for tests that start goroutines, and for one story of each feature
 	scripts/deps.sh race
 	CGO_ENABLED=1 $(call suite,race-short,$(RACE) -short)
+
+.PHONY: race-core
+race-core: ## the race detector for the tests of broker, cluster and storage that start goroutines
+	scripts/deps.sh race
+	CGO_ENABLED=1 $(call suite,race-core,$(RACE) -short)
 
 .PHONY: nightly
 nightly: ## all checks, or some with STEPS='race chaos' or STEPS=failed; longer with ROUNDS=30 DURATION=10m FUZZTIME=30s
@@ -448,7 +459,7 @@ STORY_NAMES = a visitor asks|each entry of the story|a closed page shows one|an 
 .PHONY: test-library
 test-library: library build ## the tests of web that need no browser
 	$(NODE_TEST) --test-concurrency=$(PACKAGES) $(filter-out $(BROWSER_TESTS),$(wildcard web/test/*.test.mjs web/client/src/*/*.test.mjs))
-	$(call sdk-test,javascript,$(SCENARIOS))
+	$(call sdk-test,javascript,$(ALL_SCENARIOS))
 
 LAPS ?= 5
 RIDERS ?= javascript python kotlin swift dart
@@ -533,6 +544,12 @@ DEPS ?= test unit race chaos clients swift browser
 .PHONY: deps
 deps: ## install the Debian packages for all tests of .ci/run; for make nightly with DEPS=all
 	scripts/deps.sh --install $(DEPS)
+
+# Installs what .ci/run needs besides Debian's packages, so that it can do that in the background.
+.PHONY: toolchains
+toolchains: $(patsubst %,%/node_modules/.done,web mobile docs examples/live testdata/mqttjs) $(VENV)/.done \
+		bin/clients/jvm/.done bin/clients/python/.done $(DART_PACKAGES)
+	scripts/toolchain.sh swift --install
 
 # npm ci empties node_modules first, so .done exists only after a complete install.
 testdata/mqttjs/node_modules/.done: testdata/mqttjs/package-lock.json

@@ -44,7 +44,9 @@ in_background() {
 
 # await_background waits for that function and prints its output. Its steps have recorded their own failures.
 await_background() {
-	wait "$background"
+	local status=0
+	wait "$background" || status=$?
 	background=
 	cat "$step_logs/background"
+	return $status
 }

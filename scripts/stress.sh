@@ -24,7 +24,7 @@ done
 
 if [ "$since" = all ]; then
 	for _ in $(seq "$rounds"); do
-		step make -k test test-real test-faults test-clients test-library mobile-jest mobile-node race-short test-stories ARGS=-count=1
+		step make -k test test-real test-faults test-clients test-library mobile-jest mobile-node race-core test-stories ARGS=-count=1
 	done
 	exit
 fi

@@ -57,6 +57,9 @@ func goTest(selected, all []*test, flags []string) error {
 		flags = append([]string{"-tags=real"}, flags...)
 	}
 	packages, pattern := selection(selected, all)
+	if slices.Contains(flags, "-tags=real") {
+		flags = append(flags, skipReal(selected, all)...)
+	}
 	cmd := exec.Command("go", slices.Concat([]string{"test", "-json", "-vet=off", "-run", pattern}, flags, packages)...)
 	cmd.Stderr = os.Stderr
 	events, err := cmd.StdoutPipe()
@@ -95,4 +98,19 @@ func selection(selected, all []*test) (packages []string, pattern string) {
 
 func filter(tests []*test, keep func(*test) bool) []*test {
 	return slices.DeleteFunc(slices.Clone(tests), func(t *test) bool { return !keep(t) })
+}
+
+// skipReal returns the flag that lets a suite without real tests run in the binaries that have them too. Then the
+// linter and both suites share one compilation.
+func skipReal(selected, all []*test) []string {
+	if slices.ContainsFunc(selected, (*test).isReal) {
+		return nil
+	}
+	var names []string
+	for _, t := range filter(all, (*test).isReal) {
+		if !slices.ContainsFunc(selected, func(s *test) bool { return s.name == t.name }) { // in another package
+			names = append(names, t.name)
+		}
+	}
+	return []string{"-skip=^(" + strings.Join(names, "|") + ")$"}
 }

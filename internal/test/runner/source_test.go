@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"testing"
 	"testing/fstest"
 )
@@ -124,4 +125,15 @@ func names(tests []*test) string {
 		all = append(all, t.name)
 	}
 	return fmt.Sprint(all)
+}
+
+func TestSkipRealKeepsEverySelectedTest(t *testing.T) {
+	unit := []*test{{dir: "a", name: "TestStop"}}
+	all := append([]*test{{dir: "b", name: "TestStop", tag: "real"}, {dir: "a", name: "TestKill", tag: "real"}}, unit...)
+	if got := strings.Join(skipReal(unit, all), " "); got != "-skip=^(TestKill)$" {
+		t.Errorf("the unit tests get the flags %q", got)
+	}
+	if got := skipReal(all[:2], all); got != nil {
+		t.Errorf("the real tests get the flags %q", got)
+	}
 }

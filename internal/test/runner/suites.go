@@ -28,6 +28,10 @@ var suites = map[string]func(*test) bool{
 
 	"simulated":  func(t *test) bool { return t.tag == "" && t.isSimulated },
 	"race-short": func(t *test) bool { return t.tag == "" && (t.isConcurrent || stories[t.name] != "") },
+	"race-core": func(t *test) bool {
+		top, _, _ := strings.Cut(t.dir, "/")
+		return t.tag == "" && t.isConcurrent && (top == "broker" || top == "cluster" || top == "storage")
+	},
 	"portable": func(t *test) bool {
 		return !t.isReal() && (strings.HasPrefix(t.dir, "broker") || t.dir == "internal/test/mqtt")
 	},
@@ -56,6 +60,9 @@ func in(suite string) func(*test) bool {
 func (t *test) suite() string {
 	if t.isReal() && strings.HasPrefix(t.name, "TestPostfix") { // it shares the helpers of the simulated desk
 		return "postfix"
+	}
+	if t.name == "TestRollingUpgrade" { // It compiles a third version. TestMixedClusterHasEqualData needs only two.
+		return "upgrade"
 	}
 	if t.isReal() {
 		return cmp.Or(realSuites[t.dir], "real")
