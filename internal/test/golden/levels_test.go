@@ -85,8 +85,13 @@ func TestLogsHaveEveryCommand(t *testing.T) {
 				commands = append(commands, g.Commands...)
 			}
 			for i, answer := range e.Answers {
-				if r, err := command.DecodeResult(answer); err == nil && r.Outcome == command.Done && len(commands[i]) > 1 {
-					isDone[commands[i][1]] = true
+				r, err := command.DecodeResult(answer)
+				if err != nil || len(commands[i]) < 2 {
+					continue
+				}
+				// The result of a Skip is the refusal of the command that it replaces.
+				if kind := commands[i][1]; r.Outcome == command.Done || kind == command.KindOf(&command.Skip{}) {
+					isDone[kind] = true
 				}
 			}
 		}
