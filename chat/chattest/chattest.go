@@ -67,14 +67,14 @@ func NewRules(t testing.TB) (*publish.Rules, *Rooms) {
 	log := callstest.NewLog(t, storage.Options{Dir: "data", FS: vfs.NewMem()})
 	alice := command.Actor{User: "alice"}
 	for _, c := range []command.Command{
-		&command.RoomCreate{Room: Key("pub"), By: alice, Kind: command.Public},
+		&command.RoomCreate{Room: Key("pub"), By: alice, Kind: command.Public, Guest: command.GuestRead},
 		&command.RoomCreate{Room: Key("open"), By: alice, Kind: command.Public, Guest: command.GuestWrite},
 		&command.RoomCreate{Room: Key("shut"), By: alice, Kind: command.Public, Guest: command.GuestNone},
 		&command.RoomCreate{Room: Key("priv"), By: alice, Kind: command.Private},
 		&command.Append{
 			Room: Key("dm~alice~bob"), From: alice, Type: "text", Tail: []byte(`,"data":{"text":"hi"}`), AutoCreate: command.Direct,
 		},
-		&command.RoomCreate{Room: Key("fpub"), By: alice, Kind: command.Public},
+		&command.RoomCreate{Room: Key("fpub"), By: alice, Kind: command.Public, Guest: command.GuestRead},
 		&command.RoomCreate{Room: Key("fopen"), By: alice, Kind: command.Public, Guest: command.GuestWrite},
 		&command.RoomCreate{Room: Key("fpriv"), By: alice, Kind: command.Private},
 		&command.Join{Room: Key("priv"), By: command.Actor{User: "bob", Admin: true}},
