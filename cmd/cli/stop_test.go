@@ -18,9 +18,9 @@ import (
 // serverShuttingDown is the reason code that v5 clients get at a graceful shutdown.
 const serverShuttingDown = 0x8B
 
-// TestStop checks that a node that gets a signal sends DISCONNECT to its clients and ends with code 0. Every
+// TestSignalStops checks that a node that gets a signal sends DISCONNECT to its clients and ends with code 0. Every
 // acknowledged message must exist after the next start.
-func TestStop(t *testing.T) {
+func TestSignalStops(t *testing.T) {
 	t.Parallel()
 	for _, sig := range []syscall.Signal{syscall.SIGTERM, syscall.SIGINT} {
 		t.Run(sig.String(), func(t *testing.T) {

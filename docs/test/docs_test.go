@@ -196,9 +196,9 @@ var special = map[string]func(t *testing.T, file string){
 	"operate/install.md":       followInstallation,
 }
 
-// TestPages runs the commands of the README and the pages, and compares their output. Ports and the directory of
+// TestCommandsOfPages runs the commands of the README and the pages, and compares their output. Ports and the directory of
 // the data are the test's own.
-func TestPages(t *testing.T) {
+func TestCommandsOfPages(t *testing.T) {
 	files, err := filepath.Glob("*/*.md")
 	if err != nil {
 		t.Fatal(err)
