@@ -12,8 +12,8 @@ import (
 	"github.com/madang-chat/madang/internal/wakeup"
 )
 
-// A line is dropped when so many bytes wait for the output. Audit lines are dropped only if the output has lost its
-// reader. Otherwise the node refuses the calls that cause them while auditBytes wait.
+// A line is dropped when the bytes for its level wait for the output, and an audit line only if the output has lost
+// its reader. Otherwise the node refuses the calls that cause them while auditBytes wait.
 const (
 	infoBytes    = 1 << 20
 	warningBytes = 2 << 20
