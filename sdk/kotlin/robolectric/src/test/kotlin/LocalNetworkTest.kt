@@ -26,6 +26,8 @@ class LocalNetworkTest {
             assertEquals(host, listOf("android.permission.ACCESS_LOCAL_NETWORK"), askedFor(host, 37))
             assertEquals(host, emptyList<String>(), askedFor(host, 36))
         }
-        for (host in listOf("127.0.0.1", "203.0.113.7", "[2001:db8::1]")) assertEquals(host, emptyList<String>(), askedFor(host, 37))
+        for (host in listOf("127.0.0.1", "203.0.113.7", "[2001:db8::1]")) {
+            assertEquals(host, emptyList<String>(), askedFor(host, 37))
+        }
     }
 }
