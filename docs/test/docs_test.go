@@ -196,8 +196,8 @@ var special = map[string]func(t *testing.T, file string){
 	"operate/install.md":       followInstallation,
 }
 
-// TestCommandsOfPages runs the commands of the README and the pages, and compares their output. Ports and the directory of
-// the data are the test's own.
+// TestCommandsOfPages runs the commands of the README and the pages, and compares their output.
+// Ports and the directory of the data are the test's own.
 func TestCommandsOfPages(t *testing.T) {
 	files, err := filepath.Glob("*/*.md")
 	if err != nil {
