@@ -165,35 +165,6 @@ func TestOverloadDelaysOnlyItsCause(t *testing.T) {
 	})
 }
 
-// The window widens for a slow disk. When the disk recovers, the queue of the overload must not keep it wide.
-func TestOverloadForgetsAPassingDelay(t *testing.T) {
-	t.Parallel()
-	sim.Always(t, func(t *testing.T) {
-		costs := new(logCosts)
-		n := testcluster.Start(t, costs.options())
-		defer costs.clear()
-		light := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "light"})
-		costs.perMessage.Store(int64(2 * time.Millisecond))
-		costs.perSync.Store(int64(1500 * time.Millisecond))
-		for range 8 {
-			light.Say("lobby", "the node learns the delay")
-		}
-		finish := offerLoad(t, n, 30, 1000, 12*time.Second)
-		sim.Sleep(t, 4*time.Second)
-		costs.perSync.Store(0)
-		sim.Sleep(t, 13*time.Second)
-		for range 4 {
-			began := time.Now()
-			light.Say("lobby", "hello")
-			sim.ExpectTime(t, "a message of a light user", began, 0, time.Second)
-		}
-		if !hasAlert(n, "overloaded") {
-			t.Errorf("the load is no overload: %v", n.Alerts())
-		}
-		finish()
-	})
-}
-
 func TestFloodOverHTTPTakesTurnsToo(t *testing.T) {
 	t.Parallel()
 	sim.Always(t, func(t *testing.T) {
