@@ -78,8 +78,13 @@ func (w *window) recordCommit(took time.Duration, carried, pending uint64) {
 	}
 	copy(w.delays[1:], w.delays[:])
 	w.delays[0] = delay
-	if pending <= minPending+turnsPending {
-		w.checkedAt, w.drainEnd = w.at, time.Time{}
+	if pending > minPending+turnsPending {
+		return
+	}
+	w.checkedAt = w.at
+	if !w.drainEnd.IsZero() {
+		w.drainEnd = time.Time{}
+		w.recordAnswers(w.at, 0, pending) // The size from before the drain would admit one more long queue.
 	}
 }
 

@@ -138,7 +138,7 @@ func TestWideWindowDrainsToCheckItsDelay(t *testing.T) {
 		}
 		if isEmptied {
 			w.recordCommit(10*time.Millisecond, 16, 20)
-			if w.span() != queueTime+40*time.Millisecond || w.capacity() == minPending {
+			if w.span() != queueTime+40*time.Millisecond || w.capacity() != idlePending {
 				t.Errorf("%s: the span is %v, and the window %d", name, w.span(), w.capacity())
 			}
 		} else if took := runUntil(false); took != 6*time.Second || runUntil(true) != checkDelayEvery {
