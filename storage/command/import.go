@@ -1,7 +1,5 @@
 package command
 
-import ()
-
 // Import adds lines of an export to a room. The first line creates the room, and the entries keep their numbers. From level 4
 // on the name may be that of a deleted room, whose last seq is then added to all numbers. Until the last line the room is
 // private, and it gets its members only after all entries.
