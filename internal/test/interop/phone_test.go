@@ -46,6 +46,13 @@ func TestPhoneLosesItsNetwork(t *testing.T) {
 				p.send("publish", fmt.Sprint(queued))
 				p.await("queued")
 				network.Mend()
+				// MQTT.js sends its queue one by one, which takes over a minute on a busy machine.
+				for stored := uint64(100); stored <= queued; stored += 100 {
+					sim.Eventually(t, fmt.Sprint(stored, " messages of the queue are stored"), func() bool {
+						r, err := n.Store().Room(storage.RoomKey{NS: "chat", Room: "out"})
+						return err == nil && r != nil && r.Head.N >= stored
+					})
+				}
 				p.await("done publish")
 				for i, m := range texts(t, n, "out", queued) {
 					if m != fmt.Sprint("m", i) {
