@@ -136,7 +136,8 @@ test-sockets: ## the simulated tests on real sockets and the wall clock, unless 
 
 .PHONY: test-faults
 test-faults: ## real nodes under faults, under load and during an upgrade
-	$(call real-suite,faults)
+	@# One package at a time, because the nodes of the others would starve those of a test under load.
+	$(call real-suite,faults,-p 1)
 
 .PHONY: stress
 stress: ## find flaky tests among the new and changed ones: SINCE=COMMIT SIMULATED=200 REAL=10
