@@ -18,7 +18,7 @@ import (
 // serverShuttingDown is the reason code that v5 clients get at a graceful shutdown.
 const serverShuttingDown = 0x8B
 
-// TestSignalStops checks that a node that gets a signal sends DISCONNECT to its clients and ends with code 0. Every
+// TestSignalStops checks that a node that gets a signal sends DISCONNECT to its clients and exits with code 0. Every
 // acknowledged message must exist after the next start.
 func TestSignalStops(t *testing.T) {
 	t.Parallel()
