@@ -7,7 +7,6 @@
 package gate
 
 import (
-	"container/heap"
 	"errors"
 	"math"
 	"runtime"
@@ -100,9 +99,9 @@ func (a *Admission) Stop() {
 	var all []*step
 	a.mu.Lock()
 	for _, q := range a.queues() {
-		for q.Len() > 0 {
-			all = append(all, q.first())
-			a.removeLocked(q.first())
+		for len(*q) > 0 {
+			all = append(all, (*q)[0])
+			a.removeLocked((*q)[0])
 		}
 	}
 	a.mu.Unlock()
@@ -121,7 +120,7 @@ func (a *Admission) add(s *step) {
 	}
 	defer a.advanceAndUnlock()
 	s.since = clock.Now()
-	heap.Push(s.queue, s)
+	s.queue.Add(s)
 	if a.nextLocked() != s {
 		s.late = time.AfterFunc(patience, func() { a.giveUp(s) })
 	}
@@ -155,7 +154,7 @@ func (a *Admission) wait(cancel <-chan struct{}, start *Start, q *queue) error {
 // giveUp answers a step with ErrLate, if it still waits.
 func (a *Admission) giveUp(s *step) {
 	a.mu.Lock()
-	isQueued := s.isQueued
+	isQueued := s.IsQueued()
 	if isQueued {
 		a.removeLocked(s)
 	}
@@ -166,7 +165,7 @@ func (a *Admission) giveUp(s *step) {
 }
 
 func (a *Admission) removeLocked(s *step) {
-	heap.Remove(s.queue, s.index)
+	s.queue.Remove(s)
 	if s.late != nil {
 		s.late.Stop()
 	}
@@ -178,8 +177,8 @@ func (a *Admission) removeLocked(s *step) {
 // nextLocked returns the step that may begin now, or nil.
 func (a *Admission) nextLocked() (next *step) {
 	for _, q := range a.queues() {
-		if s := q.first(); s != nil && a.mayBeginLocked(s) && (next == nil || s.isBefore(next)) {
-			next = s
+		if len(*q) > 0 && a.mayBeginLocked((*q)[0]) && (next == nil || (*q)[0].Before(next)) {
+			next = (*q)[0]
 		}
 	}
 	return next
@@ -205,7 +204,7 @@ func (a *Admission) mayBeginLocked(s *step) bool {
 
 func (a *Admission) queues() [3]*queue { return [...]*queue{&a.handshakes, &a.connects, &a.steps} }
 
-func (a *Admission) isFullLocked(q *queue) bool { return a.longest > 0 && q.Len() >= a.longest }
+func (a *Admission) isFullLocked(q *queue) bool { return a.longest > 0 && len(*q) >= a.longest }
 
 // advanceAndUnlock lets all steps begin that may. It answers them after it has released mu.
 func (a *Admission) advanceAndUnlock() {

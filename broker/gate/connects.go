@@ -67,7 +67,7 @@ func (a *Admission) IsOpen() bool {
 func (a *Admission) Waiting() (n int, full bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return a.handshakes.Len() + a.connects.Len() + a.steps.Len(), a.isFullLocked(&a.connects)
+	return len(a.handshakes) + len(a.connects) + len(a.steps), a.isFullLocked(&a.connects)
 }
 
 // RetryAfter returns how long a refused client should wait: as long as the last CONNECT did, at least a second.

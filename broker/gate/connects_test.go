@@ -46,7 +46,7 @@ func TestConnects(t *testing.T) {
 			}
 		}
 		running.Wait()
-		if c.handled != 0 || c.connects.Len() != 0 {
+		if c.handled != 0 || len(c.connects) != 0 {
 			t.Errorf("left behind: %+v", c)
 		}
 	})
@@ -85,8 +85,8 @@ func TestConnectsAreBounded(t *testing.T) {
 			cancel()
 			running.Wait()
 		}
-		if n, _ := c.Waiting(); n != 0 || c.connects.Len() > 100 {
-			t.Errorf("%d wait, %d places are kept", n, c.connects.Len())
+		if n, _ := c.Waiting(); n != 0 || len(c.connects) > 100 {
+			t.Errorf("%d wait, %d places are kept", n, len(c.connects))
 		}
 		if got := c.RetryAfter(); got < time.Second {
 			t.Errorf("to come again after %v", got)

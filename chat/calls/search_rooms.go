@@ -2,10 +2,10 @@ package calls
 
 import (
 	"cmp"
-	"container/heap"
 	"encoding/json"
 	"slices"
 
+	"github.com/madang-chat/madang/internal/priority"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -14,27 +14,15 @@ const fetched = 4
 
 // candidate is a room in a merged search. Its newest remaining match, if there is one, has a position of at most bound.
 type candidate struct {
+	priority.Place
 	room   *storage.Room
 	bound  uint64
 	before uint64           // entries below this seq are still to be searched; 0 = none
 	found  []*storage.Entry // newest first; bound is the position of the first
 }
 
-// candidates is a heap with the highest bound first.
-type candidates []*candidate
-
-func (h candidates) Len() int           { return len(h) }
-func (h candidates) Less(i, j int) bool { return h[i].bound > h[j].bound }
-func (h candidates) Swap(i, j int)      { h[i], h[j] = h[j], h[i] }
-func (h *candidates) Push(x any)        { *h = append(*h, x.(*candidate)) }
-
-// Pop removes the last element.
-func (h *candidates) Pop() any {
-	old := *h
-	x := old[len(old)-1]
-	*h = old[:len(old)-1]
-	return x
-}
+// Before puts the highest bound first.
+func (x *candidate) Before(other *candidate) bool { return x.bound > other.bound }
 
 // seqLimit returns the seq below which the entries of a room have positions below pos; 0 = no entry is that old.
 func (s *searcher) seqLimit(room *storage.Room, pos uint64) (uint64, error) {
@@ -50,19 +38,18 @@ func (s *searcher) seqLimit(room *storage.Room, pos uint64) (uint64, error) {
 
 // mergeRooms fills the page with the newest messages of all rooms whose position is below at.Pos.
 func (s *searcher) mergeRooms(rooms []*storage.Room, at searchPosition) error {
-	var h candidates
+	var h priority.Queue[*candidate]
 	for _, r := range rooms {
 		bound := r.Head.Pos
 		if at.Pos != 0 {
 			bound = min(bound, at.Pos-1)
 		}
 		if r.Head.Kept() > 0 && bound > 0 {
-			h = append(h, &candidate{room: r, bound: bound})
+			h.Add(&candidate{room: r, bound: bound})
 		}
 	}
-	heap.Init(&h)
 	reached := at.Pos // matches at or above it are on this page or an earlier one
-	for h.Len() > 0 {
+	for len(h) > 0 {
 		x := h[0]
 		switch {
 		case len(x.found) > 0:
@@ -93,11 +80,11 @@ func (s *searcher) mergeRooms(rooms []*storage.Room, at searchPosition) error {
 		switch {
 		case len(x.found) > 0:
 			x.bound = x.found[0].Pos
-			heap.Fix(&h, 0)
+			h.Fix(x)
 		case x.before == 0:
-			heap.Pop(&h)
+			h.Remove(x)
 		default:
-			heap.Fix(&h, 0)
+			h.Fix(x)
 		}
 	}
 	return nil

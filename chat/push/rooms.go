@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/hooks/feed"
+	"github.com/madang-chat/madang/internal/priority"
 	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
 )
@@ -42,7 +43,7 @@ type room struct {
 // roomQueue decides when each room gets a round.
 type roomQueue struct {
 	byKey   map[storage.RoomKey]*room
-	waiting queue[*room] // rooms without a running round
+	waiting priority.Queue[*room] // rooms without a running round
 	rounds  int
 
 	futileUntil time.Duration // end of the last pause that a futile round has caused
@@ -61,7 +62,7 @@ func (q *roomQueue) add(it *storage.FeedItem, now time.Duration) {
 	if r == nil {
 		r = &room{key: it.Room}
 		q.byKey[r.key] = r
-		q.waiting.add(r, now)
+		enqueue(&q.waiting, r, now)
 	}
 	if r.news.item == 0 {
 		r.news = span{from: it.Seq, item: it.ID}
@@ -78,7 +79,7 @@ func (q *roomQueue) endRound(end roundEnd) {
 		next = max(next, q.futileUntil)
 	}
 	end.room.roundItem = 0
-	q.waiting.add(end.room, next)
+	enqueue(&q.waiting, end.room, next)
 }
 
 // addTo adds the rooms whose messages have no jobs yet to the backlog.
@@ -110,8 +111,8 @@ func (t *term) mayStartRound() bool { return t.rooms.rounds < maxRounds && !t.sc
 // startRounds starts the rounds that are due, and forgets the rooms that had no message during their pause.
 func (t *term) startRounds(ctx context.Context, now time.Duration) {
 	q := &t.rooms
-	for t.mayStartRound() && q.waiting.firstOrder() <= now {
-		r := q.waiting.takeFirst()
+	for t.mayStartRound() && firstOrder(q.waiting) <= now {
+		r := q.waiting.TakeFirst()
 		news := r.news
 		if news.item == 0 {
 			delete(q.byKey, r.key)

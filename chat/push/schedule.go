@@ -7,6 +7,7 @@ import (
 
 	"github.com/madang-chat/madang/chat/push/provider"
 	"github.com/madang-chat/madang/internal/backoff"
+	"github.com/madang-chat/madang/internal/priority"
 )
 
 const (
@@ -36,7 +37,7 @@ const (
 type host struct {
 	route // with any of its tokens, by which the providers find its window
 
-	waiting  queue[*job]
+	waiting  priority.Queue[*job]
 	jobs     int // in any state
 	inFlight int
 	failures int // consecutive
@@ -68,7 +69,7 @@ func (h *host) measurePace(now time.Duration) {
 type schedule struct {
 	limit    int
 	jobs     map[jobKey]*job
-	timers   queue[*job]
+	timers   priority.Queue[*job]
 	hosts    map[hostKey]*host
 	ready    []*host // may be able to start an attempt; they take turns
 	inFlight int
@@ -141,14 +142,14 @@ func (s *schedule) leaveHost(j *job) {
 
 func (s *schedule) enqueue(j *job) {
 	j.state = waitsForTime
-	s.timers.add(j, j.due)
+	enqueue(&s.timers, j, j.due)
 }
 
 func (s *schedule) dequeue(j *job) {
 	if j.state == waitsForTime {
-		s.timers.remove(j)
+		s.timers.Remove(j)
 	} else {
-		j.host.waiting.remove(j)
+		j.host.waiting.Remove(j)
 	}
 }
 
@@ -169,10 +170,10 @@ func (s *schedule) wake(h *host) {
 // takeDue returns the next job to attempt, or nil. acquire reserves a request at a host. A host that gets none is tried
 // again after its next result, or in the next sweep.
 func (s *schedule) takeDue(now time.Duration, acquire func(*host) bool) *job {
-	for s.timers.firstOrder() <= now {
-		j := s.timers.takeFirst()
+	for firstOrder(s.timers) <= now {
+		j := s.timers.TakeFirst()
 		j.state = waitsForHost
-		j.host.waiting.add(j, time.Duration(j.rank)*rankStep+j.due)
+		enqueue(&j.host.waiting, j, time.Duration(j.rank)*rankStep+j.due)
 		s.wake(j.host)
 	}
 	for len(s.ready) > 0 && s.inFlight < 2*maxInFlight {
@@ -182,7 +183,7 @@ func (s *schedule) takeDue(now time.Duration, acquire func(*host) bool) *job {
 		if len(h.waiting) == 0 || hasItsShare || !acquire(h) {
 			continue
 		}
-		j := h.waiting.takeFirst()
+		j := h.waiting.TakeFirst()
 		j.state = inFlight
 		h.inFlight++
 		s.inFlight++

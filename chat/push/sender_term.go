@@ -135,12 +135,12 @@ func (t *term) mayRead() bool { return !t.schedule.isFull() && len(t.rooms.byKey
 
 // sleepTime returns how long the loop may sleep if nothing arrives.
 func (t *term) sleepTime(now time.Duration) time.Duration {
-	until := min(now+sweepTick, t.schedule.timers.firstOrder())
+	until := min(now+sweepTick, firstOrder(t.schedule.timers))
 	if now < t.nextRead {
 		until = min(until, t.nextRead)
 	}
 	if t.mayStartRound() {
-		until = min(until, t.rooms.waiting.firstOrder())
+		until = min(until, firstOrder(t.rooms.waiting))
 	}
 	return until - now
 }

@@ -2,7 +2,6 @@ package turns
 
 import (
 	"cmp"
-	"container/heap"
 	"context"
 	"runtime"
 	"slices"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/lru"
+	"github.com/madang-chat/madang/internal/priority"
 	"github.com/madang-chat/madang/internal/wakeup"
 )
 
@@ -36,7 +36,7 @@ type Gate[K comparable] struct {
 
 	mu       sync.Mutex
 	owners   map[K]*gateOwner[K] // those with waiters behind the front
-	order    gateOrder[K]
+	order    priority.Queue[*gateOwner[K]]
 	served   uint64        // the highest tag that has had a turn
 	arrivals uint64        // orders owners that are otherwise equal
 	frontAt  time.Time     // when the front began to wait for space
@@ -52,7 +52,7 @@ type gateOwner[K comparable] struct {
 	lastUse Moment
 	arrival uint64
 	waiters []gateWaiter // oldest first
-	index   int          // in Gate.order
+	priority.Place
 }
 
 type gateWaiter struct {
@@ -152,7 +152,7 @@ func (g *Gate[K]) enter(w Wait[K]) chan struct{} {
 			g.owners = map[K]*gateOwner[K]{}
 		}
 		g.owners[w.Owner] = o
-		heap.Push(&g.order, o)
+		g.order.Add(o)
 	}
 	atFront := make(chan struct{})
 	o.waiters = append(o.waiters, gateWaiter{atFront, w.Items})
@@ -206,10 +206,10 @@ func (g *Gate[K]) chargeLocked(key K, tag uint64, items int) uint64 {
 
 func (g *Gate[K]) updateLocked(o *gateOwner[K]) {
 	if len(o.waiters) > 0 {
-		heap.Fix(&g.order, o.index)
+		g.order.Fix(o)
 		return
 	}
-	heap.Remove(&g.order, o.index)
+	g.order.Remove(o)
 	delete(g.owners, o.key)
 }
 
@@ -234,30 +234,7 @@ func (g *Gate[K]) Busy() time.Duration {
 	return g.waited + g.stalledLocked()
 }
 
-// gateOrder is a heap with the next owner first.
-type gateOrder[K comparable] []*gateOwner[K]
-
-func (h gateOrder[K]) Len() int { return len(h) }
-
-func (h gateOrder[K]) Less(i, j int) bool {
-	a, b := h[i], h[j]
-	return cmp.Or(cmp.Compare(a.tag, b.tag), cmp.Compare(a.lastUse, b.lastUse), cmp.Compare(a.arrival, b.arrival)) < 0
-}
-
-func (h gateOrder[K]) Swap(i, j int) {
-	h[i], h[j] = h[j], h[i]
-	h[i].index, h[j].index = i, j
-}
-
-func (h *gateOrder[K]) Push(x any) {
-	o, _ := x.(*gateOwner[K])
-	o.index = len(*h)
-	*h = append(*h, o)
-}
-
-func (h *gateOrder[K]) Pop() any {
-	last := len(*h) - 1
-	o := (*h)[last]
-	(*h)[last], *h = nil, (*h)[:last]
-	return o
+// Before puts the owner with the next turn first.
+func (o *gateOwner[K]) Before(b *gateOwner[K]) bool {
+	return cmp.Or(cmp.Compare(o.tag, b.tag), cmp.Compare(o.lastUse, b.lastUse), cmp.Compare(o.arrival, b.arrival)) < 0
 }

@@ -2,9 +2,7 @@ package leader
 
 import (
 	"cmp"
-	"container/heap"
 	"context"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -12,6 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/priority"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -38,20 +37,22 @@ type schedule[K comparable] struct {
 
 	mu    sync.Mutex
 	until int64 // the horizon; 0 = the next run scans
-	queue dueQueue[K]
+	queue priority.Queue[*due[K]]
+	byKey map[K]*due[K]
 }
 
 // add asks for a visit at a time, unless one comes earlier. It is safe for concurrent use.
 func (s *schedule[K]) add(k K, at int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	switch i, has := s.queue.index[k]; {
+	switch d := s.byKey[k]; {
 	case max(at, 0) >= s.until:
-	case !has:
-		heap.Push(&s.queue, due[K]{k, at})
-	case at < s.queue.items[i].at:
-		s.queue.items[i].at = at
-		heap.Fix(&s.queue, i)
+	case d == nil:
+		s.byKey[k] = &due[K]{key: k, at: at}
+		s.queue.Add(s.byKey[k])
+	case at < d.at:
+		d.at = at
+		s.queue.Fix(d)
 	}
 }
 
@@ -59,17 +60,17 @@ func (s *schedule[K]) add(k K, at int64) {
 func (s *schedule[K]) invalidate() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.until, s.queue = 0, dueQueue[K]{}
+	s.until, s.queue, s.byKey = 0, nil, nil
 }
 
 // next returns the time of the next visit or scan.
 func (s *schedule[K]) next() int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.queue.Len() == 0 {
+	if len(s.queue) == 0 {
 		return s.until
 	}
-	return s.queue.items[0].at
+	return s.queue[0].at
 }
 
 // run visits all that is due, once. Only one goroutine may call it.
@@ -100,12 +101,13 @@ func (s *schedule[K]) takeDue(now int64) (keys []K, scanBefore int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if now >= s.until {
-		s.until, s.queue = now+horizon.Milliseconds(), dueQueue[K]{index: map[K]int{}}
+		s.until, s.queue, s.byKey = now+horizon.Milliseconds(), nil, map[K]*due[K]{}
 		return nil, s.until
 	}
-	for s.queue.Len() > 0 && s.queue.items[0].at <= now {
-		keys = append(keys, s.queue.items[0].key)
-		heap.Pop(&s.queue)
+	for len(s.queue) > 0 && s.queue[0].at <= now {
+		k := s.queue.TakeFirst().key
+		keys = append(keys, k)
+		delete(s.byKey, k)
 	}
 	return keys, 0
 }
@@ -136,33 +138,10 @@ func (s *schedule[K]) visitAll(ctx context.Context, keys []K, now int64) error {
 }
 
 type due[K comparable] struct {
+	priority.Place
 	key K
 	at  int64
 }
 
-// dueQueue implements heap.Interface, with the earliest first.
-type dueQueue[K comparable] struct {
-	items []due[K]
-	index map[K]int
-}
-
-func (q *dueQueue[K]) Len() int { return len(q.items) }
-
-func (q *dueQueue[K]) Less(i, j int) bool { return q.items[i].at < q.items[j].at }
-
-func (q *dueQueue[K]) Swap(i, j int) {
-	q.items[i], q.items[j] = q.items[j], q.items[i]
-	q.index[q.items[i].key], q.index[q.items[j].key] = i, j
-}
-
-func (q *dueQueue[K]) Push(x any) {
-	d, _ := x.(due[K])
-	q.index[d.key], q.items = len(q.items), append(q.items, d)
-}
-
-func (q *dueQueue[K]) Pop() any {
-	last := len(q.items) - 1
-	delete(q.index, q.items[last].key)
-	q.items = slices.Delete(q.items, last, last+1)
-	return nil
-}
+// Before puts the earliest first.
+func (d *due[K]) Before(other *due[K]) bool { return d.at < other.at }
