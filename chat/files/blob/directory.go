@@ -39,7 +39,7 @@ type directory struct {
 	receipt string
 
 	isDurable [256]atomic.Bool // the subdirectory was synced into root
-	locks     [nameLocks]slots
+	locks     [nameLocks]chan struct{}
 	verified  verified
 
 	mu     sync.Mutex
@@ -49,7 +49,7 @@ type directory struct {
 func newDirectory(on disk.Disk, root, receipt string) *directory {
 	d := &directory{disk: on, root: filepath.Clean(root), receipt: receipt}
 	for i := range d.locks {
-		d.locks[i] = newSlots(1)
+		d.locks[i] = make(chan struct{}, 1)
 	}
 	return d
 }
@@ -58,7 +58,7 @@ func newDirectory(on disk.Disk, root, receipt string) *directory {
 func (d *directory) lock(file digest) (unlock func()) {
 	l := d.locks[int(file[0])%nameLocks]
 	l <- struct{}{}
-	return l.release
+	return func() { <-l }
 }
 
 func (d *directory) path(name string) string { return Path(d.root, name) }

@@ -6,8 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/storage"
@@ -129,24 +130,20 @@ func (s *Store) deleteDueObjects(ctx context.Context, due []storage.File, isBuck
 		cancel()
 	}
 	errs, ownerErr := make([]error, len(due)), s.postponeForeign(ctx, due)
-	var deleting sync.WaitGroup
-	workers := newSlots(deleters)
+	var deleting errgroup.Group
+	deleting.SetLimit(deleters)
 	for i := range due {
-		if !due[i].InBucket {
-			continue
-		}
-		errs[i] = cmp.Or(ownerErr, ctx.Err())
-		if errs[i] == nil {
-			errs[i] = workers.acquire(ctx)
-		}
-		if errs[i] == nil {
-			deleting.Go(func() {
-				defer workers.release()
-				errs[i] = s.deleteObjects(ctx, partsOf(&due[i]))
+		if due[i].InBucket {
+			deleting.Go(func() error {
+				errs[i] = cmp.Or(ownerErr, ctx.Err())
+				if errs[i] == nil {
+					errs[i] = s.deleteObjects(ctx, partsOf(&due[i]))
+				}
+				return nil
 			})
 		}
 	}
-	deleting.Wait()
+	_ = deleting.Wait() // errs has the errors
 	return errs
 }
 

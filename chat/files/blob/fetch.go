@@ -111,10 +111,10 @@ func (s *Store) obtainPart(ctx context.Context, p *part, o obtainOptions) error 
 		if p.Size <= smallFile { // a picture does not wait behind videos
 			queue = s.smallFetches
 		}
-		if err := queue.acquire(ctx); err != nil {
-			return err
+		if queue.Acquire(ctx, 1) != nil {
+			return context.Cause(ctx)
 		}
-		defer queue.release()
+		defer queue.Release(1)
 	}
 	nodes := s.sources()
 	if o.from != "" && o.from != s.cfg.Cluster.NodeID() {

@@ -32,10 +32,10 @@ func (s *Store) Open(ctx context.Context, f storage.File, thumb bool) (io.ReadSe
 	}
 	r, err := s.open(ctx, p, f.InBucket)
 	if err != nil {
-		s.readers.release()
+		s.readers.Release(1)
 		return nil, err
 	}
-	held := &heldReader{ReadSeekCloser: r, release: s.readers.release}
+	held := &heldReader{ReadSeekCloser: r, release: func() { s.readers.Release(1) }}
 	if file, ok := r.(systemFile); ok {
 		return struct {
 			*heldReader
@@ -46,12 +46,12 @@ func (s *Store) Open(ctx context.Context, f storage.File, thumb bool) (io.ReadSe
 }
 
 func (s *Store) acquireReader(ctx context.Context) error {
-	if s.readers.tryAcquire() {
-		return nil
-	}
 	ctx, cancel := context.WithTimeoutCause(ctx, slotPatience, ErrBusy)
 	defer cancel()
-	return s.readers.acquire(ctx)
+	if s.readers.Acquire(ctx, 1) != nil {
+		return context.Cause(ctx)
+	}
+	return nil
 }
 
 func (s *Store) open(ctx context.Context, p *part, inBucket bool) (io.ReadSeekCloser, error) {

@@ -26,11 +26,11 @@ const firstRange = 128 << 10
 func (s *Store) serveBytes(w http.ResponseWriter, r *http.Request) {
 	query := r.URL.Query()
 	if !query.Has(copyFlag) {
-		if !s.readers.tryAcquire() {
+		if !s.readers.TryAcquire(1) {
 			w.WriteHeader(http.StatusServiceUnavailable)
 			return
 		}
-		defer s.readers.release()
+		defer s.readers.Release(1)
 	}
 	f, found, err := s.cfg.Records.HasFile(keyOf(query))
 	var content io.ReadSeekCloser

@@ -7,8 +7,9 @@ import (
 	"maps"
 	"path/filepath"
 	"strconv"
-	"sync"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/madang-chat/madang/internal/backoff"
 	"github.com/madang-chat/madang/internal/clock"
@@ -282,31 +283,23 @@ func (s *Store) checkHashes(ctx context.Context) error {
 
 // mendEach calls mend for the chosen files that can be read. It returns one of the errors, apart from ErrLost.
 func (s *Store) mendEach(ctx context.Context, checksHash bool, isChosen func(digest) bool) error {
-	var (
-		working sync.WaitGroup
-		once    sync.Once
-		failed  error
-	)
-	workers := newSlots(repairWorkers)
+	var working errgroup.Group
+	working.SetLimit(repairWorkers)
 	err := s.cfg.Records.EachFile(func(f storage.File) error {
-		if f.InBucket || !isChosen(digestOf(f.Key)) {
+		if f.InBucket || !isChosen(digestOf(f.Key)) || ctx.Err() != nil {
 			return ctx.Err()
 		}
-		if err := workers.acquire(ctx); err != nil {
-			return err
-		}
-		working.Go(func() {
-			defer workers.release()
+		working.Go(func() error {
 			f, isLive, err := s.cfg.Records.File(f.Key)
 			if isLive {
 				err = s.mend(ctx, &f, checksHash)
 			}
-			if err != nil && !errors.Is(err, ErrLost) {
-				once.Do(func() { failed = err })
+			if errors.Is(err, ErrLost) {
+				return nil
 			}
+			return err
 		})
 		return nil
 	})
-	working.Wait()
-	return errors.Join(err, failed)
+	return errors.Join(err, working.Wait())
 }

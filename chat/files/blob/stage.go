@@ -37,12 +37,12 @@ type Staged struct {
 // Stage returns an empty temporary file, and reserves expected bytes for it; -1 means that the size is unknown. It
 // returns ErrFull if less than files.disk_free would remain, or ErrBusy.
 func (s *Store) Stage(expected int64) (*Staged, error) {
-	if !s.uploads.tryAcquire() {
+	if !s.uploads.TryAcquire(1) {
 		return nil, ErrBusy
 	}
 	t, err := s.stage(expected)
 	if err != nil {
-		s.uploads.release()
+		s.uploads.Release(1)
 		return nil, err
 	}
 	t.hasSlot = true
@@ -171,7 +171,7 @@ func (t *Staged) Discard() {
 	t.unreserve(t.reserved)
 	if t.hasSlot {
 		t.hasSlot = false
-		t.store.uploads.release()
+		t.store.uploads.Release(1)
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"golang.org/x/sync/semaphore"
 	"golang.org/x/time/rate"
 
 	"github.com/madang-chat/madang/cluster"
@@ -90,8 +91,8 @@ type Store struct {
 	transport *http.Transport
 	watcher   *storage.Watcher
 
-	readers, uploads           slots
-	smallFetches, largeFetches slots
+	readers, uploads           *semaphore.Weighted
+	smallFetches, largeFetches *semaphore.Weighted
 	repairRate                 *rate.Limiter
 
 	reserved atomic.Int64  // bytes that staged files are still expected to write
@@ -216,27 +217,4 @@ func (s *Store) isVoter() bool {
 	return isVoter
 }
 
-// slots is a semaphore.
-type slots chan struct{}
-
-func newSlots(n int) slots { return make(slots, max(n, 1)) }
-
-func (s slots) acquire(ctx context.Context) error {
-	select {
-	case s <- struct{}{}:
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
-}
-
-func (s slots) tryAcquire() bool {
-	select {
-	case s <- struct{}{}:
-		return true
-	default:
-		return false
-	}
-}
-
-func (s slots) release() { <-s }
+func newSlots(n int) *semaphore.Weighted { return semaphore.NewWeighted(int64(max(n, 1))) }
