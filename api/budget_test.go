@@ -40,7 +40,7 @@ func (s *slowBody) Read(p []byte) (int, error) {
 // The bodies of all requests share a memory limit. When it is exceeded, the slowest body is cut and other requests are
 // served.
 func TestSlowestBodyIsCut(t *testing.T) {
-	r := newRig(t, func(c *calls.Config, _ *Config) { c.Message = 64 << 10 }).rooms()
+	r := newRig(t, func(c *calls.Config, _ *Config) { c.Limits().Message = 64 << 10 }).rooms()
 	r.budgets.bodies.limit = 100 << 10
 	slow := &slowBody{first: make([]byte, 60<<10), waiting: make(chan struct{}), end: make(chan struct{})}
 	req := request("bob", "POST /rooms/pub/messages", "", asText)
@@ -193,7 +193,7 @@ func TestReadsTakeTurns(t *testing.T) {
 
 func TestStateKeyNamedLikeTheRouteOfParts(t *testing.T) {
 	t.Parallel()
-	r := newRig(t, func(c *calls.Config, _ *Config) { c.Limits.Message = 1 << 20 }).rooms()
+	r := newRig(t, func(c *calls.Config, _ *Config) { c.Limits().Message = 1 << 20 }).rooms()
 	value := `{"data":"` + strings.Repeat("x", 2*maxLargeBody) + `"}`
 	if w := r.do("alice", "PUT /rooms/pub/state/uploads", value, "Content-Type: application/json"); w.Code != http.StatusOK {
 		t.Errorf("%d %s", w.Code, w.Body)

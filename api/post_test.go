@@ -12,7 +12,7 @@ import (
 	"github.com/madang-chat/madang/storage/command"
 )
 
-func autoCreate(c *calls.Config, _ *Config) { c.AutoCreate, c.RoomsPerDay = command.Public, 1 }
+func autoCreate(c *calls.Config, _ *Config) { c.AutoCreate, c.Limits().RoomsPerDay = command.Public, 1 }
 
 const (
 	asJSON = "Content-Type: application/json"

@@ -12,7 +12,7 @@ import (
 )
 
 func TestRoutesRefuse(t *testing.T) {
-	r := newRig(t, func(c *calls.Config, _ *Config) { c.RoomsPerUser = 4 }).rooms()
+	r := newRig(t, func(c *calls.Config, _ *Config) { c.Limits().RoomsPerUser = 4 }).rooms()
 	if w := r.do("alice", "POST /rooms", `{"room":"fourth"}`); w.Code != 201 {
 		t.Fatalf("%d %s", w.Code, w.Body)
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/madang-chat/madang/chat/transfer"
 	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/protocol/limit"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -42,7 +43,8 @@ func newRig(t testing.TB, changes ...change) *rig {
 	t.Helper()
 	log := callstest.NewLog(t, storage.Options{Dir: "data", FS: vfs.NewMem()})
 	tokens := &callstest.Tokens{}
-	cc := calls.Config{Log: log, Store: log.Store, Auth: tokens, Limits: calls.Limits{Message: 1000, AckWait: time.Minute}}
+	limits := limit.Limits{Message: 1000, AckWait: time.Minute}
+	cc := calls.Config{Log: log, Store: log.Store, Auth: tokens, Limits: limits.Fixed}
 	ready := make(chan struct{})
 	close(ready)
 	c := Config{
@@ -62,7 +64,7 @@ func newRig(t testing.TB, changes ...change) *rig {
 	c.Transfer = transfer.New(transfer.Config{Calls: c.Calls, Store: log.Store})
 	c.Files = files.New(files.Config{ // without uploads; the tests of package files have whole nodes
 		Calls: c.Calls, Store: log.Store, Signer: noLinks{}, Logger: slog.New(slog.DiscardHandler),
-		Limits: func() files.Limits { return files.Limits{} }, Barrier: func(context.Context) error { return nil },
+		Limits: limits.Fixed, Barrier: func(context.Context) error { return nil },
 	})
 	t.Cleanup(c.Files.Close)
 	rows := slices.Concat(c.Logins.Rows(), c.Calls.Rows(), c.Transfer.Rows(), c.Files.Rows())

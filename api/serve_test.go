@@ -162,7 +162,7 @@ func TestNodeStarts(t *testing.T) {
 }
 
 func TestNoOutcome(t *testing.T) {
-	r := newRig(t, func(c *calls.Config, _ *Config) { c.AckWait = 30 * time.Second }).rooms()
+	r := newRig(t, func(c *calls.Config, _ *Config) { c.Limits().AckWait = 30 * time.Second }).rooms()
 	r.log.Silent = true
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()

@@ -26,6 +26,7 @@ import (
 	"github.com/madang-chat/madang/internal/logentry"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
+	"github.com/madang-chat/madang/protocol/limit"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/since"
@@ -147,10 +148,11 @@ func newRigWith(tb testing.TB, relations presence.Relations) *rig {
 	b := New(Config{
 		Node: "one", Boot: 1, Store: store, Log: log, Auth: everybody{}, Calls: posting, Ready: ready, Logger: quiet, Workers: 1,
 		Rules: &publish.Rules{Access: access.Access{Rooms: store}, Posting: posting}, Visibility: presence.Visibility{Rooms: store, Relations: relations},
-		Limits: Limits{
+		Limits: Limits{Limits: limit.Limits{
 			Packet: 16 << 20, Message: 256 << 10, InFlight: 1000, InFlightBytes: 1 << 20, Window: 1000, ConnectionBytes: 1 << 20,
-			Filters: 10, SessionFilters: 100, SessionExpiry: time.Hour, ConnectTimeout: time.Minute, TopicLevels: 8,
-		},
+			FiltersPerSubscribe: 10, FiltersPerSession: 100, SessionExpiry: time.Hour, ConnectTimeout: time.Minute,
+			TopicLevels: 8,
+		}},
 	})
 	port := transport.ListenerConfig{Name: "mqtt", Bind: "127.0.0.1:0"}
 	if sim.IsActive() {

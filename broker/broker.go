@@ -109,7 +109,7 @@ func New(cfg Config) *Broker {
 	b.startedAt = b.now()
 	b.assignedSuffix = strconv.FormatUint(maphash.String(b.hashSeed, cfg.Node)>>16, 36)
 	b.policy.Store(new(acl.Policy))
-	b.presence = presence.New(cfg.Node, cfg.Boot, cfg.Limits.PresenceGrace.Milliseconds())
+	b.presence = presence.New(cfg.Node, cfg.Boot, cfg.PresenceGrace.Milliseconds())
 	b.live = live.NewValues()
 	b.releases = gate.NewReleases()
 	b.repeats = gate.NewRepeats()
@@ -117,7 +117,7 @@ func New(cfg Config) *Broker {
 	b.pool = delivery.New(delivery.Config{
 		Store: cfg.Store, Log: cfg.Log, Access: cfg.Rules.Access, Visibility: cfg.Visibility,
 		Calls: cfg.Calls, Peers: cfg.Peers, Presence: b.presence,
-		Live: b.live, Streams: cfg.Streams, Clock: b.clock, Refusals: cfg.Refusals, Limits: limits.delivery(), Logger: cfg.Logger, Events: cfg.Events, Workers: cfg.Workers, Alone: cfg.Alone,
+		Live: b.live, Streams: cfg.Streams, Clock: b.clock, Refusals: cfg.Refusals, Limits: limits.Limits, Logger: cfg.Logger, Events: cfg.Events, Workers: cfg.Workers, Alone: cfg.Alone,
 		Cores: cfg.Cores,
 	})
 	return b

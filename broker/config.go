@@ -45,50 +45,10 @@ type Calls interface {
 	delivery.Calls
 }
 
-// Limits bound what a connection and the node may use. Zero means no limit, unless the comment says otherwise.
+// Limits has the configured limits, and one that follows from the memory budget.
 type Limits struct {
-	Connect         int           // bytes of a CONNECT
-	Packet          int           // bytes of a control packet; a larger one ends the connection with 0x95
-	Message         int           // bytes of a payload
-	AckWait         time.Duration // a connection ends when the outcome of a publish is unknown for so long
-	InFlight        int           // unacknowledged publishes of a client (its Receive Maximum); at least 1
-	InFlightBytes   int64         // bytes of their payloads
-	DelayedBytes    int64         // bytes of all publishes that rate limits delay; above it their clients are not read
-	Window          int           // unacknowledged deliveries to a client; at least 1
-	ConnectionBytes int           // bytes queued for a socket; above it delivery to the client pauses
-	OutboundBytes   int64         // bytes queued for all sockets; above it ConnectionBytes counts as 1
-	QoS0Lag         uint64        // entries that a QoS 0 reader may be behind
-	QoS0LagTime     time.Duration // how long a QoS 0 reader may be behind
-	Filters         int           // per SUBSCRIBE
-	SessionFilters  int           // per session
-	SessionsPerUser int
-	SessionExpiry   time.Duration // longest granted
-	RoomsPerUser    int
-	Retained        uint64 // values of plain topics
-	RetainedBytes   uint64
-	SharedGroups    uint64
-	GuestSessions   int
-
-	ConnectionsPerNamespace int
-	PlainMessage            int           // bytes of a payload on a plain topic
-	PlainFilters            int           // per session
-	PlainSessions           int           // per user
-	Connections             int           // of the node
-	Connecting              int           // CONNECTs handled at once
-	ConnectQueue            int           // CONNECTs that wait for their turn
-	CrowdHandshakes         int           // It limits the TLS handshakes a second in a crowd, and while memory is tight.
-	FloodRefusals           int           // useless packets of a client above its limits before it is disconnected
-	ConnectTimeout          time.Duration // from the start of a connection to a complete CONNECT
-	KeepAliveMin            time.Duration // shortest keep-alive
-	KeepAliveMax            time.Duration // longest keep-alive of a v5 client
-	Stalled                 time.Duration // a socket that accepts no bytes for so long is closed
-	TopicLevels             int           // of a filter
-	TopicLength             int           // bytes of a topic or filter
-	ClientID                int           // bytes
-	WillDelay               time.Duration // longest granted
-	PresenceGrace           time.Duration // how long a device stays online after its connection broke without DISCONNECT
-	LiveTTL                 time.Duration
-	TypingTTL               time.Duration
+	limit.Limits
+	CrowdHandshakes int // TLS handshakes a second in a crowd, and while memory is tight; 0 = no limit
 }
 
 // Config has the parts and settings of a Broker.
@@ -130,6 +90,10 @@ type Config struct {
 	Events    *logs.Events // nil = not recorded
 
 	LineageID func() string // for clients that ask in their CONNECT; nil = none
+
+	PresenceGrace time.Duration // how long a device stays online after its connection broke without DISCONNECT
+	LiveTTL       time.Duration
+	TypingTTL     time.Duration
 
 	CopyPerID bool // a plain message that matches several filters is sent once for each subscription identifier
 

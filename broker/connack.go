@@ -63,7 +63,7 @@ func (b *Broker) connack(c *client, pk *packets.Packet, present bool, expiry uin
 			p.SessionExpiryIntervalFlag, p.SessionExpiryInterval = true, kept
 		}
 		if c.ProblemInfo {
-			p.User = append(p.User, packets.UserProperty{Key: "message-limit", Val: strconv.Itoa(l.Message)})
+			p.User = append(p.User, packets.UserProperty{Key: "message-limit", Val: strconv.Itoa(int(l.Message))})
 			if c.plain.hasLoss {
 				p.ReasonString = plain.LossText
 			} else if will != nil {

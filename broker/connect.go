@@ -169,7 +169,7 @@ func (b *Broker) newClient(conn *transport.Conn, pk *packets.Packet, id auth.Ide
 		c.address = b.cfg.Addresses.Acquire(quota.Address(addr))
 	}
 	l := b.limits()
-	c.announced = announced{packet: l.Packet, inFlight: l.InFlight}
+	c.announced = announced{packet: int(l.Packet), inFlight: l.InFlight}
 	c.KeepAlive = b.keepAliveOf(time.Duration(pk.Connect.Keepalive)*time.Second, c.Version)
 	b.pool.Init(&c.Subscriber)
 	return c

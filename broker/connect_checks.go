@@ -89,5 +89,5 @@ func (b *Broker) checkClientID(id string) *refusal {
 // connectLimit returns the largest size of a CONNECT.
 func (b *Broker) connectLimit() int {
 	l := b.limits()
-	return min(cmp.Or(max(l.Connect, 0), maxPacket), cmp.Or(max(l.Packet, 0), maxPacket))
+	return int(min(cmp.Or(max(l.Connect, 0), maxPacket), cmp.Or(max(l.Packet, 0), maxPacket)))
 }

@@ -29,6 +29,7 @@ const (
 	minDelay        = 10 * time.Millisecond // a limit of many clients can give all of them a much shorter time
 	maxDelay        = time.Second           // a reload may raise the limit
 	publicationSize = 512                   // memory of a publication without its topic and payload
+	delayedShare    = 4                     // delayed publishes may use a quarter of limits.pending_bytes
 )
 
 // publication is a PUBLISH between the reader and its effect.
@@ -297,7 +298,8 @@ func (c *client) mayDelayMore() bool {
 		return true
 	}
 	l := c.b.limits()
-	return (l.InFlightBytes <= 0 || d.memory.Load() < l.InFlightBytes) && (l.DelayedBytes <= 0 || c.b.delayedBytes.Load() < l.DelayedBytes)
+	return (l.InFlightBytes <= 0 || d.memory.Load() < l.InFlightBytes) &&
+		(l.PendingBytes <= 0 || c.b.delayedBytes.Load() < l.PendingBytes/delayedShare)
 }
 
 // awaitMemory waits until there is memory for more delayed publishes, or the client has none left.
@@ -309,7 +311,7 @@ func (c *client) awaitMemory() {
 	if d == nil {
 		return
 	}
-	if most := c.b.limits().DelayedBytes; most > 0 && c.b.delayedBytes.Load() >= most {
+	if most := c.b.limits().PendingBytes / delayedShare; most > 0 && c.b.delayedBytes.Load() >= most {
 		c.b.cfg.Refusals.Add(limit.PendingBytes)
 	} else {
 		c.b.cfg.Refusals.Add(limit.InFlightBytes)

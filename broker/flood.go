@@ -178,7 +178,7 @@ func (c *client) countControl() {
 	}
 	if c.controlRate == nil {
 		l := c.b.limits()
-		burst := max(controlBurst, l.SessionFilters)
+		burst := max(controlBurst, l.FiltersPerSession)
 		if c.mayUsePlain() {
 			burst = max(burst, l.PlainFilters)
 		}

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/madang-chat/madang/broker/delivery"
 	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/internal/wildcard"
 	"github.com/madang-chat/madang/protocol/limit"
@@ -19,14 +18,11 @@ import (
 // limits returns the current limits. The caller must not change them.
 func (b *Broker) limits() *Limits { return b.lim.Load() }
 
-// SetLimits changes the limits, except LiveTTL, TypingTTL and PresenceGrace. Existing connections keep the limits that
-// their CONNACK announced.
+// SetLimits changes the limits. Existing connections keep the limits that their CONNACK announced.
 func (b *Broker) SetLimits(l Limits) {
-	old := b.limits()
-	l.LiveTTL, l.TypingTTL, l.PresenceGrace = old.LiveTTL, old.TypingTTL, old.PresenceGrace
 	l = l.withoutEnd()
 	b.lim.Store(&l)
-	b.pool.SetLimits(l.delivery())
+	b.pool.SetLimits(l.Limits)
 	b.connects.SetLimits(l.Connecting, l.ConnectQueue)
 }
 
@@ -43,14 +39,6 @@ func (l Limits) withoutEnd() Limits {
 		l.InFlight = math.MaxUint16
 	}
 	return l
-}
-
-// delivery returns the limits of the delivery.
-func (l *Limits) delivery() delivery.Limits {
-	return delivery.Limits{
-		Window: l.Window, ConnectionBytes: l.ConnectionBytes, OutboundBytes: l.OutboundBytes, QoS0Lag: l.QoS0Lag,
-		QoS0LagTime: l.QoS0LagTime, RoomsPerUser: l.RoomsPerUser, AckWait: l.AckWait, Stalled: l.Stalled,
-	}
 }
 
 // announced has the limits that a CONNACK announced.
@@ -85,17 +73,17 @@ func (e limitError) Error() string { return e.why }
 // without one stays without: some libraries ignore the answer, and TCP finds their dead connections.
 func (b *Broker) keepAliveOf(asked time.Duration, version byte) time.Duration {
 	l := b.limits()
-	least := l.KeepAliveMin
-	if l.KeepAliveMax > 0 {
-		least = min(least, l.KeepAliveMax)
+	least := l.KeepaliveMin
+	if l.KeepaliveMax > 0 {
+		least = min(least, l.KeepaliveMax)
 	}
 	switch {
 	case asked > 0 && asked < least:
 		b.cfg.Refusals.Add(limit.KeepaliveMin)
 		return least
-	case version == frame.V5 && l.KeepAliveMax > 0 && asked > l.KeepAliveMax:
+	case version == frame.V5 && l.KeepaliveMax > 0 && asked > l.KeepaliveMax:
 		b.cfg.Refusals.Add(limit.KeepaliveMax)
-		return l.KeepAliveMax
+		return l.KeepaliveMax
 	}
 	return asked
 }
@@ -117,15 +105,15 @@ func (b *Broker) checkTopic(name string) *problem.Problem {
 // plainMessage returns the largest payload on a plain topic, and the key that a refusal names.
 func (l *Limits) plainMessage() (int, limit.Key) {
 	if l.PlainMessage == l.Message {
-		return l.Message, limit.Message
+		return int(l.Message), limit.Message
 	}
-	return l.PlainMessage, limit.PlainMessage
+	return int(l.PlainMessage), limit.PlainMessage
 }
 
 // plainFilters returns from how many filters on a session can add no plain one, and the key that a refusal names.
 func (l *Limits) plainFilters() (int, limit.Key) {
-	if l.PlainFilters == l.SessionFilters {
-		return l.SessionFilters, limit.FiltersPerSession
+	if l.PlainFilters == l.FiltersPerSession {
+		return l.FiltersPerSession, limit.FiltersPerSession
 	}
 	return l.PlainFilters, limit.PlainFilters
 }

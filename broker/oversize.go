@@ -25,7 +25,7 @@ func (c *client) maxReadPacket() int {
 		message = l.PlainMessage
 	}
 	if message > 0 {
-		return min(most, message+maxOverhead)
+		return min(most, int(message)+maxOverhead)
 	}
 	return most
 }
@@ -50,11 +50,11 @@ func (c *client) refuseOversize(pr *transport.PacketReader, e *transport.TooLarg
 	if err := c.resolveAlias(&pk); err != nil {
 		return err
 	}
-	most, key := c.b.limits().Message, limit.Message
+	most, key := int(c.b.limits().Message), limit.Message
 	if c.isPlain(pk.TopicName) && c.mayUsePlain() {
 		most, key = c.b.limits().plainMessage()
 	}
-	size := min(e.Length, max(c.b.limits().Message, 0)) // the broker read it, so it counts
+	size := min(e.Length, max(int(c.b.limits().Message), 0)) // the broker read it, so it counts
 	a, done, err := c.beginPublish(&pk, int64(size))
 	if done || err != nil {
 		return err

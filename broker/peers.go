@@ -41,9 +41,9 @@ func (b *Broker) publishLive(c *client, l *publish.Live, keep bool) {
 func (b *Broker) PublishLive(l *publish.Live) { b.sendLive(l, nil, true) }
 
 func (b *Broker) sendLive(l *publish.Live, from *delivery.Subscriber, keep bool) {
-	ttl := b.limits().LiveTTL
+	ttl := b.cfg.LiveTTL
 	if l.Name == live.Typing {
-		ttl = b.limits().TypingTTL
+		ttl = b.cfg.TypingTTL
 	}
 	if keep {
 		k := live.Key{Room: l.Room, Name: l.Name, User: l.User}
@@ -89,7 +89,7 @@ func (b *Broker) ReceiveLive(key, slot string, data []byte) {
 		b.cheers.Merge(l.Room, m.Node, *m.Count)
 		return
 	}
-	longest := uint64(max(b.limits().LiveTTL, b.limits().TypingTTL).Milliseconds())
+	longest := uint64(max(b.cfg.LiveTTL, b.cfg.TypingTTL).Milliseconds())
 	val := live.Value{Payload: l.Payload, Until: b.now() + int64(min(m.Left, longest))}
 	if m.Left == 0 {
 		val.Payload = nil
@@ -127,7 +127,7 @@ func (b *Broker) endLive(c *client, how presence.Ending) {
 	for k := range c.live.All() {
 		l.Keys = append(l.Keys, k)
 	}
-	if how == presence.Closed || c.Identity().Guest || !b.live.Leave(l, b.now(), b.limits().PresenceGrace) {
+	if how == presence.Closed || c.Identity().Guest || !b.live.Leave(l, b.now(), b.cfg.PresenceGrace) {
 		b.endValues(l.Keys, &c.Subscriber)
 	}
 }
@@ -136,7 +136,7 @@ func (b *Broker) endLive(c *client, how presence.Ending) {
 // time ago.
 func (b *Broker) endValues(keys []live.Key, from *delivery.Subscriber) {
 	for _, k := range keys {
-		if b.live.Delete(k) || k.Name != live.Typing || b.limits().TypingTTL <= 0 { // otherwise expireLive has ended it
+		if b.live.Delete(k) || k.Name != live.Typing || b.cfg.TypingTTL <= 0 { // otherwise expireLive has ended it
 			ended := &publish.Live{Room: k.Room, Name: k.Name, User: k.User}
 			b.sendLiveToPeers(ended, 0)
 			b.pool.SendLive(ended, from, false)

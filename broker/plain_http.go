@@ -69,4 +69,4 @@ func (b *Broker) ExplainClosed(id auth.Identity, topic string, bad *problem.Prob
 }
 
 // MaxPlain returns the largest payload on a plain topic, 0 = no limit.
-func (b *Broker) MaxPlain() int { return b.limits().PlainMessage }
+func (b *Broker) MaxPlain() int { return int(b.limits().PlainMessage) }

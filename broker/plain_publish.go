@@ -31,8 +31,8 @@ func (c *client) draftPlain(name string, payload []byte, qos byte, retain bool, 
 		Properties: frame.PassedProperties(p), Origin: c.plain.origin,
 	}
 	if retain {
-		cmd.MaxRetained = c.b.limits().Retained
-		cmd.MaxRetainedBytes = c.b.limits().RetainedBytes
+		cmd.MaxRetained = uint64(c.b.limits().Retained)
+		cmd.MaxRetainedBytes = uint64(c.b.limits().RetainedBytes)
 	}
 	return cmd
 }

@@ -48,7 +48,7 @@ func (c *client) grantPlain(f *packets.Subscription, newGroups map[string]bool) 
 		exists, _ := c.b.cfg.Store.HasGroup(f.Filter)
 		isNewGroup = !exists
 	}
-	if isNewGroup && c.b.cfg.Store.PlainHead().Groups+uint64(len(newGroups)) >= l.SharedGroups {
+	if isNewGroup && c.b.cfg.Store.PlainHead().Groups+uint64(len(newGroups)) >= uint64(l.SharedGroups) {
 		return nil, problem.Over(problem.Limit, limit.SharedGroups,
 			"%d shared groups are the limit; join one of them.", l.SharedGroups)
 	}

@@ -108,8 +108,8 @@ func (c *client) addFilter(
 	r *delivery.Request, pk *packets.Packet, index int, newGroups map[string]bool,
 ) (qos byte, bad *problem.Problem) {
 	f := &pk.Filters[index]
-	if l := c.b.limits(); l.Filters > 0 && index >= l.Filters {
-		return 0, problem.Over(problem.Limit, limit.FiltersPerSubscribe, "A SUBSCRIBE has at most %d filters; send several.", l.Filters)
+	if l := c.b.limits(); l.FiltersPerSubscribe > 0 && index >= l.FiltersPerSubscribe {
+		return 0, problem.Over(problem.Limit, limit.FiltersPerSubscribe, "A SUBSCRIBE has at most %d filters; send several.", l.FiltersPerSubscribe)
 	}
 	if bad := c.b.checkTopic(f.Filter); bad != nil {
 		return 0, bad
@@ -205,7 +205,7 @@ func (c *client) grant(pk *packets.Packet, f *packets.Subscription) (*delivery.S
 			return nil, 0, bad
 		}
 	}
-	return s, start, c.filters.Add(filter, c.b.limits().SessionFilters)
+	return s, start, c.filters.Add(filter, c.b.limits().FiltersPerSession)
 }
 
 // unsubscribe handles UNSUBSCRIBE. Any form of a filter ends its subscription.

@@ -229,7 +229,8 @@ func (w *worker) skip(cur *cursor, head uint64) {
 		return
 	}
 	late := l.QoS0LagTime > 0 && w.p.cfg.Clock.Now()-cur.detail().since > l.QoS0LagTime.Milliseconds()
-	far := l.QoS0Lag > 0 && head >= cur.next && head-cur.next >= l.QoS0Lag && entriesAhead(cur) > l.QoS0Lag
+	lag := uint64(l.QoS0Lag)
+	far := lag > 0 && head >= cur.next && head-cur.next >= lag && entriesAhead(cur) > lag
 	if far || late && head > cur.next {
 		if far {
 			w.p.cfg.Refusals.Add(limit.QoS0Lag)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
+	"github.com/madang-chat/madang/protocol/limit"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -64,7 +65,7 @@ func TestReportsMissNoLag(t *testing.T) {
 
 func testReportsMissNoLag(t *testing.T, window int, cost time.Duration) {
 	r := newRig(t)
-	r.pool.SetLimits(Limits{Window: window})
+	r.pool.SetLimits(limit.Limits{Window: window})
 	r.w.call(func() { r.w.perSlice, r.w.sendCost = 1, cost })
 	users := []string{"ann", "bob", "cat", "dan"}
 	rooms := r.joinRooms(t, 3, users...)

@@ -44,18 +44,6 @@ type Peers interface {
 	Unwatch(key string)
 }
 
-// Limits bound what waits for a subscriber. Zero means no limit.
-type Limits struct {
-	Window          int           // unacknowledged deliveries to a client
-	ConnectionBytes int           // bytes queued for a socket; above it delivery to the client pauses
-	OutboundBytes   int64         // bytes queued for all sockets; above it ConnectionBytes counts as 1
-	QoS0Lag         uint64        // entries that a QoS 0 reader may be behind
-	QoS0LagTime     time.Duration // how long a QoS 0 reader may be behind
-	RoomsPerUser    int
-	AckWait         time.Duration // a connection ends when the outcome of a publish is unknown for so long
-	Stalled         time.Duration // a socket that accepts no bytes for so long is closed
-}
-
 // Config has the parts and settings of a Pool. Only Refusals may be nil.
 type Config struct {
 	Store      *storage.Store
@@ -69,7 +57,7 @@ type Config struct {
 	Streams    publish.Streams // nil = none
 	Clock      *clock.Coarse
 	Refusals   *limit.Refusals // counts refusals by limit
-	Limits     Limits          // initial limits; see SetLimits
+	Limits     limit.Limits    // initial limits; see SetLimits
 	Logger     *slog.Logger
 	Events     *logs.Events // nil = not recorded
 
@@ -102,7 +90,7 @@ type Pool struct {
 
 	cfg     Config
 	log     *slog.Logger
-	limits  atomic.Pointer[Limits]
+	limits  atomic.Pointer[limit.Limits]
 	workers []*worker
 	seed    maphash.Seed
 	began   time.Time
@@ -153,7 +141,7 @@ func (p *Pool) Start(ctx context.Context) {
 func (p *Pool) Wait() { p.running.Wait() }
 
 // SetLimits changes the limits.
-func (p *Pool) SetLimits(l Limits) {
+func (p *Pool) SetLimits(l limit.Limits) {
 	if l.Window <= 0 {
 		l.Window = packetIDs
 	}

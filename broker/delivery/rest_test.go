@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/protocol/limit"
 )
 
 // playLaps lets a room begin a lap after each rest for a minute. A lap takes half of its estimate. It returns the
@@ -69,7 +70,7 @@ func TestRestEndsBeforeItsBatchIsTooLarge(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newRig(t)
-			r.pool.SetLimits(Limits{Window: 256})
+			r.pool.SetLimits(limit.Limits{Window: 256})
 			for i := range 32 {
 				c, conn := r.reader(t, mqtttest.V5, fmt.Sprint("reader", i), 1)
 				go discard(conn)

@@ -26,6 +26,7 @@ import (
 	"github.com/madang-chat/madang/internal/logentry"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
+	"github.com/madang-chat/madang/protocol/limit"
 	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -93,7 +94,7 @@ func openRig(tb testing.TB, options storage.Options) *rig {
 		Store: store, Access: access.Access{Rooms: rooms}, Visibility: presencerules.Visibility{Rooms: store},
 		Calls: calls.New(calls.Config{Store: store}), Peers: noPeers{},
 		Presence: presence.New("one", 1, 0), Live: live.NewValues(), Clock: clock.NewCoarse(), Logger: quiet, Workers: 1,
-		Limits: Limits{Window: 1000, ConnectionBytes: 1 << 20},
+		Limits: limit.Limits{Window: 1000, ConnectionBytes: 1 << 20},
 	})
 	// A full queue is larger than the buffers of the kernel, so it stays until the client reads.
 	l, err := transport.Listen(transport.ListenerConfig{Name: "mqtt", Bind: "127.0.0.1:0", QueueLimit: 64 << 20}, quiet)

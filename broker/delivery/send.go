@@ -55,7 +55,7 @@ func (p *Pool) connectionBytes() (int, limit.Key) {
 	if l.OutboundBytes > 0 && p.queuedBytes.Load() > l.OutboundBytes {
 		return 1, limit.OutboundBytes
 	}
-	return l.ConnectionBytes, limit.ConnectionBytes
+	return int(l.ConnectionBytes), limit.ConnectionBytes
 }
 
 // queueRoom is connectionBytes without the limit.

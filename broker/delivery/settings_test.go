@@ -8,6 +8,7 @@ import (
 
 	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/protocol/limit"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -42,7 +43,7 @@ func TestSettingsAfterAFullSocket(t *testing.T) {
 	}
 	change(1)
 	next(`{"ver":1,"changed":{"a":1}}`)
-	r.pool.SetLimits(Limits{ConnectionBytes: 1})
+	r.pool.SetLimits(limit.Limits{ConnectionBytes: 1})
 	r.w.call(func() {
 		other := frame.Publish{Topic: "other", Payload: make([]byte, 64<<10)}
 		f := other.Encode(nil, c.Version)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
-	"sync/atomic"
 	"time"
 
 	"golang.org/x/time/rate"
@@ -28,6 +27,9 @@ type Config struct {
 	Store *storage.Store
 	Auth  Tokens
 
+	// Limits returns the current limits, which a reload replaces. With nil there are none.
+	Limits func() *limit.Limits
+
 	// Writers gives messages their turns while Log is full. With nil they do not wait.
 	Writers *Writers
 
@@ -42,7 +44,6 @@ type Config struct {
 	InACL             func(ns, user string) bool // reports whether auth.acl_file has a section for a user; nil = never
 	Before            *beforesend.Client         // the before-send hook, asked before a message is committed; nil = no hook
 	DefaultNamespace  string                     // "chat"
-	Limits                                       // initial limits; see SetLimits
 	AutoCreate        command.RoomKind           // kind of rooms that are created by their first message; 0 = off
 	Guests            command.GuestAccess        // of a new public room whose creator chooses none; 0 = none
 	RoomMembers       int                        // of a room; 0 = no limit
@@ -64,28 +65,8 @@ type Config struct {
 	Audit             func(audit AuditedRead)    // called for reads that need the role admin or auditor; nil = log them
 }
 
-// Limits are the settings that may change while the node runs. 0 = no limit, except where a default is given.
-type Limits struct {
-	Message        int           // largest message in bytes; 256 KiB
-	RoomsPerDay    int           // rooms created by first messages, per user
-	RoomsPerUser   int           // memberships
-	Contacts       int           // contacts per user, and blocks per user
-	ContactsPerDay int           // added by a user
-	StateKeys      int           // of a room
-	StateValue     int           // bytes, as sent
-	VisitorMessage int           // bytes of data and meta
-	AckWait        time.Duration // for the outcome of a write; 30 s
-}
-
-// SetLimits changes the limits for later calls.
-func (c *Calls) SetLimits(l Limits) {
-	l.Message = cmp.Or(l.Message, defaultMessage)
-	l.AckWait = cmp.Or(l.AckWait, defaultAckWait)
-	c.now.Store(&l)
-}
-
 // limits returns the current limits, which must not be changed.
-func (c *Calls) limits() *Limits { return c.now.Load() }
+func (c *Calls) limits() *limit.Limits { return c.cfg.Limits() }
 
 // AuditedRead is a read of a room by a user who is not a member of it.
 type AuditedRead struct {
@@ -97,7 +78,6 @@ type AuditedRead struct {
 type Calls struct {
 	cfg           Config
 	log           *slog.Logger
-	now           atomic.Pointer[Limits]
 	follows       follows
 	allowances    allowances
 	filters       filters
@@ -113,7 +93,7 @@ type Calls struct {
 type entryReader func(k storage.RoomKey, from, to uint64, limit, maxBytes int) ([]*storage.Entry, error)
 
 const (
-	defaultMessage    = 256 << 10
+	mostMessage       = 16 << 20 // the largest raft entry; it bounds messages if limits.message is off
 	defaultAckWait    = 30 * time.Second
 	defaultSettleWait = 3 * time.Second
 	defaultRPCWait    = 10 * time.Second
@@ -127,6 +107,9 @@ func New(cfg Config) *Calls {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
+	if cfg.Limits == nil {
+		cfg.Limits = new(limit.Limits).Fixed
+	}
 	if cfg.InACL == nil {
 		cfg.InACL = func(string, string) bool { return false }
 	}
@@ -134,7 +117,6 @@ func New(cfg Config) *Calls {
 	c.created = rate.Sometimes{First: 10, Interval: time.Second}
 	c.deletedRuns = newDeletedRuns()
 	c.emptyCommands.turn = make(chan struct{}, 1)
-	c.SetLimits(cfg.Limits)
 	c.follows.watch = cfg.Store.Watch
 	if c.cfg.Online == nil {
 		c.cfg.Online = nobody{}
@@ -152,10 +134,10 @@ func (c *Calls) Config() *Config { return &c.cfg }
 func (c *Calls) Logger() *slog.Logger { return c.log }
 
 // MaxMessage returns the size limit of a message, in bytes as sent.
-func (c *Calls) MaxMessage() int { return c.limits().Message }
+func (c *Calls) MaxMessage() int { return int(cmp.Or(c.limits().Message, mostMessage)) }
 
 // AckWait returns how long a write waits for its outcome.
-func (c *Calls) AckWait() time.Duration { return c.limits().AckWait }
+func (c *Calls) AckWait() time.Duration { return cmp.Or(c.limits().AckWait, defaultAckWait) }
 
 // ActorOf returns the identity in the form that commands store.
 func ActorOf(id auth.Identity) command.Actor {

@@ -16,6 +16,7 @@ import (
 	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/protocol/envelope"
+	"github.com/madang-chat/madang/protocol/limit"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -50,7 +51,8 @@ func newRig(t testing.TB, change func(*Config), more ...*rpc.Call) *rig {
 func newRigAt(t testing.TB, level int, change func(*Config), more ...*rpc.Call) *rig {
 	t.Helper()
 	log := callstest.NewLogAt(t, storage.Options{Dir: "data", FS: vfs.NewMem()}, level)
-	cfg := Config{Log: log, Store: log.Store, Auth: &callstest.Tokens{}}
+	limits := limit.Limits{Message: 256 << 10}
+	cfg := Config{Log: log, Store: log.Store, Auth: &callstest.Tokens{}, Limits: limits.Fixed}
 	if change != nil {
 		change(&cfg)
 	}
@@ -216,7 +218,7 @@ func stamps(s string) string {
 }
 
 func TestCallsRefuse(t *testing.T) {
-	r := newRig(t, func(c *Config) { c.RoomsPerUser = 4 }).rooms()
+	r := newRig(t, func(c *Config) { c.Limits().RoomsPerUser = 4 }).rooms()
 	for _, c := range []struct {
 		token, method, params string
 		code                  problem.Code
@@ -278,7 +280,7 @@ func TestCallsRefuse(t *testing.T) {
 }
 
 func TestPost(t *testing.T) {
-	r := newRig(t, func(c *Config) { c.Message = 1000 }).rooms()
+	r := newRig(t, func(c *Config) { c.Limits().Message = 1000 }).rooms()
 	for _, c := range []struct {
 		name, token string
 		in          PostInput
@@ -330,7 +332,7 @@ func TestPost(t *testing.T) {
 }
 
 func TestSendOfAParsedMessage(t *testing.T) {
-	r := newRig(t, func(c *Config) { c.AutoCreate, c.RoomsPerDay = command.Public, 1 })
+	r := newRig(t, func(c *Config) { c.AutoCreate, c.Limits().RoomsPerDay = command.Public, 1 })
 	m, p := envelope.Parse("text", []byte(`{"data":{"text":"x"},"ttl":5,"cid":"c"}`), envelope.Options{})
 	if p != nil {
 		t.Fatal(p)

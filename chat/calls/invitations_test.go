@@ -22,7 +22,7 @@ func ruledRig(t testing.TB, rules string, change func(*Config)) *rig {
 const noInvitations = `{"invitations":[],"more":false}`
 
 func TestInvitationMustBeAccepted(t *testing.T) {
-	r := ruledRig(t, `{"accept_invitations":true}`, func(c *Config) { c.RoomMembers, c.RoomsPerUser = 3, 5 })
+	r := ruledRig(t, `{"accept_invitations":true}`, func(c *Config) { c.RoomMembers, c.Limits().RoomsPerUser = 3, 5 })
 	r.playRules([]ruleStep{
 		{"ann", "room.create", `{"room":"g","name":"Gang","members":["cat","dan"]}`, "", `"pending":true`},
 		{"ann", "room.invite", `{"room":"g","user":"cat"}`, "", `"changed":false,"pending":true`},

@@ -68,7 +68,7 @@ func (c *Calls) withFiles(opt envelope.Options) envelope.Options {
 
 // CheckSize returns a refusal if a message of size bytes is too large, else nil.
 func (c *Calls) CheckSize(size int) *problem.Problem {
-	if most := c.limits().Message; size > most {
+	if most := c.MaxMessage(); size > most {
 		return problem.Over(problem.TooLarge, limit.Message, "A message has at most %d bytes; this one has %d.", most, size)
 	}
 	return nil

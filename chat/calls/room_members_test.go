@@ -8,7 +8,7 @@ import (
 )
 
 func TestRoomIsCreatedWithAllMembersOrNotAtAll(t *testing.T) {
-	r := newRig(t, func(c *Config) { c.RoomMembers, c.RoomsPerUser = 3, 2 })
+	r := newRig(t, func(c *Config) { c.RoomMembers, c.Limits().RoomsPerUser = 3, 2 })
 	r.playRules([]ruleStep{
 		{"ann", "room.create", `{"room":"alone","members":["ann"]}`, "", `"members":1,`},
 		{"eve", "blocks.add", `{"user":"ann"}`, "", ""},

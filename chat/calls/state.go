@@ -135,9 +135,9 @@ func (c *Calls) stateOf(
 	if size == 0 {
 		return c.spendState(cmd, 0)
 	}
-	most := c.limits().StateValue
+	most := int(c.limits().StateValue)
 	if most <= 0 {
-		most = c.limits().Message
+		most = c.MaxMessage()
 	}
 	if size > most {
 		return nil, problem.Over(problem.TooLarge, limit.StateValue, "A state value has at most %d bytes; this one has %d.", most, size)

@@ -37,7 +37,7 @@ func (c *Calls) awaitTurn(ctx context.Context, cmd command.Command) (end func(),
 	began, isStalled := clock.Now(), false
 	mayWait := func() bool {
 		isStalled = gate.Stalled() >= stalledAfter
-		return !isStalled && clock.Since(began) < c.limits().AckWait
+		return !isStalled && clock.Since(began) < c.AckWait()
 	}
 	hasTurn := mayWait() && gate.Await(ctx, turns.Wait[storage.UserKey]{
 		Owner: writer, Items: 1, Continue: mayWait, Interval: time.Second,

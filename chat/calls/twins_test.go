@@ -11,7 +11,7 @@ import (
 
 // Calls that exist both over HTTP and as rpc.
 func TestTwins(t *testing.T) {
-	r := newRig(t, func(c *Config) { showAttributes(c); c.StateValue = 64 << 10 }).rooms()
+	r := newRig(t, func(c *Config) { showAttributes(c); c.Limits().StateValue = 64 << 10 }).rooms()
 	times := regexp.MustCompile(`"(ts|expires_at)":[0-9]+`)
 	for _, c := range []struct {
 		who, method, params, want string // the result, or the code of a refusal

@@ -51,7 +51,7 @@ func (c *Calls) Meta(r *storage.Room) []byte {
 	b, err := rpc.Encode(Meta{
 		Room: r.Key.Room, Name: r.Name, Kind: r.Kind.String(), Frozen: r.Frozen, SlowMode: r.Slow, Guest: r.GuestMay().String(),
 		State:  r.StateBy.String(),
-		Limits: MetaLimits{Message: c.limits().Message, Members: c.cfg.RoomMembers}, Pinned: c.ReadablePins(r),
+		Limits: MetaLimits{Message: c.MaxMessage(), Members: c.cfg.RoomMembers}, Pinned: c.ReadablePins(r),
 		History: historyOf(r), Managed: r.IsManaged, Attributes: AttributesOf(r.Attributes),
 		MaxLength: r.MaxLength, NoFiles: r.NoFiles, RaidSettings: RaidSettingsOf(r), Cleared: ClearedRangeOf(r),
 		Hold: r.IsOnHold(), Rewrites: r.Rewrites,

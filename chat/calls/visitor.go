@@ -32,7 +32,7 @@ func (c *Calls) checkDeskMessage(id auth.Identity, k storage.RoomKey, m *envelop
 	if err := access.CheckVisitorMessage(id, m); err != nil {
 		return err
 	}
-	if most, size := c.limits().VisitorMessage, len(m.Data)+len(m.Meta); most > 0 && size > most {
+	if most, size := int(c.limits().VisitorMessage), len(m.Data)+len(m.Meta); most > 0 && size > most {
 		return problem.Over(problem.TooLarge, limit.VisitorMessage, "A visitor's message has at most %d bytes; this one has %d.", most, size)
 	}
 	q := c.cfg.Visitors.Acquire(quota.Name{NS: id.Namespace, Name: id.User})

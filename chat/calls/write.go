@@ -83,7 +83,7 @@ func (c *Calls) Start(ctx context.Context, line *beforesend.Queue, cmd command.C
 		c.cfg.Log.Propose(claimed(ctx, cmd), func(r command.Result, err error) { done <- answer{r: r, err: err} })
 	})
 	return func() (command.Result, error) {
-		timer := time.NewTimer(c.limits().AckWait)
+		timer := time.NewTimer(c.AckWait())
 		defer timer.Stop()
 		select {
 		case a := <-done:

@@ -85,5 +85,5 @@ func (s *Service) Quota(_ context.Context, id auth.Identity, _ struct{}) (FileQu
 	if err != nil {
 		return FileQuota{}, s.cfg.Calls.StoreError(err)
 	}
-	return FileQuota{Enabled: s.Enabled() && !id.Guest, MaxSize: l.File, Used: used, Quota: l.BytesPerUser}, nil
+	return FileQuota{Enabled: s.Enabled() && !id.Guest, MaxSize: l.File, Used: used, Quota: l.FileBytesPerUser}, nil
 }

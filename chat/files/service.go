@@ -20,6 +20,7 @@ import (
 	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/internal/turns"
+	"github.com/madang-chat/madang/protocol/limit"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -41,21 +42,12 @@ type Signer interface {
 	VerifyLink(resource, link string) (auth.Identity, error)
 }
 
-// Limits are the settings that may change while the node runs. 0 = no limit.
-type Limits struct {
-	File            int64 // bytes
-	BytesPerUser    int64
-	BytesPerVisitor int64
-	UploadsPerUser  int // unfinished on this node
-	Uploads         int
-}
-
 // Config configures New. All fields are required.
 type Config struct {
 	Enabled  bool // uploads are accepted
 	Node     string
-	Base     string // path of the HTTP API
-	Limits   func() Limits
+	Base     string               // path of the HTTP API
+	Limits   func() *limit.Limits // the current ones
 	Calls    *calls.Calls
 	Store    Store
 	Blobs    *blob.Store

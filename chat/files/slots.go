@@ -16,7 +16,7 @@ type slots struct {
 }
 
 // take counts one more upload of a user, or returns the limit that forbids it.
-func (s *slots) take(user storage.UserKey, l Limits) *problem.Problem {
+func (s *slots) take(user storage.UserKey, l limit.Limits) *problem.Problem {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch {

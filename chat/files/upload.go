@@ -33,7 +33,7 @@ type Upload struct {
 	id      auth.Identity
 	room    storage.RoomKey
 	creates command.RoomKind
-	limits  Limits
+	limits  limit.Limits
 	used    int64 // of the user's quota at the beginning
 
 	file, poster *blob.Staged // nil = none, or passed on
@@ -87,10 +87,10 @@ func (u *Upload) begin(length Length) (err error) {
 }
 
 // limitsOf returns the limits of a caller. A visitor has the lower of the two quotas.
-func (s *Service) limitsOf(id auth.Identity) Limits {
-	l := s.cfg.Limits()
-	if id.Visitor && l.BytesPerVisitor > 0 && (l.BytesPerUser == 0 || l.BytesPerVisitor < l.BytesPerUser) {
-		l.BytesPerUser = l.BytesPerVisitor
+func (s *Service) limitsOf(id auth.Identity) limit.Limits {
+	l := *s.cfg.Limits()
+	if id.Visitor && l.VisitorFileBytes > 0 {
+		l.FileBytesPerUser = min(l.VisitorFileBytes, cmp.Or(l.FileBytesPerUser, math.MaxInt64))
 	}
 	return l
 }
@@ -102,12 +102,14 @@ func (u *Upload) checkSize(size int64) error {
 	switch l := u.limits; {
 	case l.File > 0 && size > l.File:
 		return problem.Over(problem.TooLarge, limit.File, "A file has at most %d bytes; send a smaller one.", l.File)
-	case l.BytesPerUser > 0 && max(size, storage.MinFileCharge) > l.BytesPerUser-u.used:
-		if u.id.Visitor && l.BytesPerUser == l.BytesPerVisitor {
-			return problem.Over(problem.Limit, limit.VisitorFileBytes, "A visitor's files have at most %d bytes together, so this one does not fit.", l.BytesPerUser)
+	case l.FileBytesPerUser > 0 && max(size, storage.MinFileCharge) > l.FileBytesPerUser-u.used:
+		if u.id.Visitor && l.FileBytesPerUser == l.VisitorFileBytes {
+			return problem.Over(problem.Limit, limit.VisitorFileBytes,
+				"A visitor's files have at most %d bytes together, so this one does not fit.", l.FileBytesPerUser)
 		}
 		return problem.Over(problem.Limit, limit.FileBytesPerUser,
-			"Your files take %d of %d bytes, so this one does not fit; delete messages with files.", u.used, l.BytesPerUser)
+			"Your files take %d of %d bytes, so this one does not fit; delete messages with files.",
+			u.used, l.FileBytesPerUser)
 	}
 	store, ns := u.s.cfg.Store, u.id.Namespace
 	if full := calls.ProblemOf(store.Tenant(ns).CheckFile(store.Usage(ns), max(size, 1))); full != nil {
@@ -203,7 +205,8 @@ func (u *Upload) commit(ctx context.Context, cmd *command.AddFile) error {
 		return err
 	}
 	cmd.File.ID, cmd.File.Size, cmd.File.SHA256 = command.NewFileID(), u.file.Size(), u.file.Sum()
-	cmd.Room, cmd.From, cmd.Quota, cmd.InBucket = u.room, calls.ActorOf(u.id), u.limits.BytesPerUser, s.cfg.Blobs.InBucket()
+	cmd.Room, cmd.From = u.room, calls.ActorOf(u.id)
+	cmd.Quota, cmd.InBucket = u.limits.FileBytesPerUser, s.cfg.Blobs.InBucket()
 	k := command.FileKey{Room: u.room, ID: cmd.File.ID}
 	if _, err := s.cfg.Calls.Write(ctx, cmd); err != nil {
 		if !errors.Is(err, &problem.Problem{Code: problem.OutcomeUnknown}) {

@@ -121,7 +121,7 @@ var limited = []struct {
 	{"chat", "hooks protocol storage", "features are tested without raft"},
 	{"broker", "chat hooks protocol storage", "delivery sees the store and the rules, never the cluster"},
 	{"api", "chat hooks protocol storage", "HTTP stands beside the broker, over the same interfaces"},
-	{"node/config", "", "what a value means to a package is decided where the packages are wired"},
+	{"node/config", "protocol/limit", "what a value means to a package is decided where the packages are wired"},
 	{"node/acme", "hooks/outbound", "it writes a certificate, and knows no listener"},
 	{"node/smtp", "hooks/outbound node/config", "alerts and support desks share it"},
 	{"node/alert", "hooks/outbound hooks/webhook node/config node/smtp", "it must work when the log and the store do not"},
@@ -242,6 +242,7 @@ var foreign = []struct {
 	{"filippo.io/age", []string{"node/backup"}, "other packages see only a Target"},
 	{"github.com/minio/minio-go", []string{"chat/files/s3"}, "it is used only with static credentials"},
 	{"golang.org/x/image", []string{"chat/files/picture"}, "only the child process decodes pictures"},
+	{"container/heap", []string{"internal/priority"}, "priority.Queue is the one adapter"},
 	{"github.com/spf13/cobra", []string{"cmd/cli"}, "flags end in the commands"},
 	{"go.yaml.in/yaml/v3", []string{"node/config", "api"}, "there is one reader of the configuration, and one document of topics"},
 	{

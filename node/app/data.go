@@ -17,7 +17,7 @@ import (
 	"github.com/madang-chat/madang/internal/disk"
 	"github.com/madang-chat/madang/internal/disk/vfsdisk"
 	"github.com/madang-chat/madang/internal/memory"
-	"github.com/madang-chat/madang/node/config"
+	"github.com/madang-chat/madang/protocol/limit"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -152,7 +152,7 @@ const _ = uint(cluster.LogEntryLimit - mostEntry - 1<<20)
 
 // entryBytes returns the largest entry of the log: the usual size, or enough for a message of the largest size. In JSON
 // a message may take more than twice its size. A message that still does not fit is refused as too_large.
-func entryBytes(l *config.Limits, usual int) int {
+func entryBytes(l *limit.Limits, usual int) int {
 	const around = 64 << 10       // of a message: user, room, cid, mentions
 	const aroundPlain = 192 << 10 // topic and properties
 	if l.LargestMessage() == 0 {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/madang-chat/madang/broker/transport"
 	"github.com/madang-chat/madang/node/config"
+	"github.com/madang-chat/madang/protocol/limit"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -71,7 +72,7 @@ func transferFiles(free int, c *config.Config) int {
 
 // share returns how many connections the broker accepts, and how many slots there are. The additional slots serve
 // connections that get a refusal with a reason.
-func (a *App) share(l *config.Limits) (most, places int) {
+func (a *App) share(l *limit.Limits) (most, places int) {
 	most = a.fit
 	if n := l.Connections; n > 0 {
 		most = min(n, most)

@@ -8,14 +8,13 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/madang-chat/madang/broker"
-	"github.com/madang-chat/madang/chat/calls"
 	"github.com/madang-chat/madang/hooks/quota"
 	"github.com/madang-chat/madang/node/config"
 	"github.com/madang-chat/madang/protocol/limit"
 )
 
 // limits returns the limits in effect. Do not modify them: a reload replaces the whole configuration.
-func (a *App) limits() *config.Limits { return &a.limited.Load().Limits }
+func (a *App) limits() *limit.Limits { return &a.limited.Load().Limits }
 
 // maxConnections returns how many client connections the node accepts.
 func (a *App) maxConnections() int {
@@ -35,15 +34,15 @@ type quotas struct {
 	visitors  *quota.Quotas // messages of a visitor
 }
 
-func newQuotas(l *config.Limits) quotas {
+func newQuotas(l *limit.Limits) quotas {
 	none := func() *quota.Quotas { return quota.New(quota.Limits{}) }
 	q := quotas{none(), none(), none(), none(), none(), none(), none(), none()}
 	q.set(l)
 	return q
 }
 
-func (q *quotas) set(l *config.Limits) {
-	rate := func(r config.Rate, says string, messages, bytes limit.Key, largest int64) quota.Limits {
+func (q *quotas) set(l *limit.Limits) {
+	rate := func(r limit.Rate, says string, messages, bytes limit.Key, largest int64) quota.Limits {
 		return quota.Limits{
 			Messages: r.Messages, Bytes: r.Bytes, Largest: largest, Says: says, MessagesKey: messages, BytesKey: bytes,
 		}
@@ -58,32 +57,10 @@ func (q *quotas) set(l *config.Limits) {
 	q.visitors.Set(quota.Limits{Messages: l.VisitorMessagesPerMinute, Period: time.Minute})
 }
 
-func callLimits(l *config.Limits) calls.Limits {
-	return calls.Limits{
-		Message: int(cmp.Or(l.Message, mostEntry)), RoomsPerDay: l.RoomsPerDay, RoomsPerUser: l.RoomsPerUser, Contacts: l.Contacts,
-		ContactsPerDay: l.ContactsPerDay, StateKeys: l.StateKeys, StateValue: int(l.StateValue), AckWait: l.AckWait,
-		VisitorMessage: int(l.VisitorMessage),
-	}
-}
-
 func (a *App) brokerLimits(c *config.Config) broker.Limits {
-	l := &c.Limits
-	most, _ := a.share(l)
-	return broker.Limits{
-		Connect: int(l.Connect), Packet: int(l.Packet), Message: int(l.Message), AckWait: l.AckWait, InFlight: l.InFlight,
-		InFlightBytes: l.InFlightBytes, DelayedBytes: l.PendingBytes / delayedShare, Window: l.Window, ConnectionBytes: int(l.ConnectionBytes), OutboundBytes: l.OutboundBytes,
-		QoS0Lag: uint64(l.QoS0Lag), QoS0LagTime: l.QoS0LagTime, Filters: l.FiltersPerSubscribe, SessionFilters: l.FiltersPerSession,
-		SessionsPerUser: l.SessionsPerUser, SessionExpiry: l.SessionExpiry, WillDelay: l.WillDelay, RoomsPerUser: l.RoomsPerUser,
-		Connections: most, Connecting: l.Connecting, ConnectQueue: l.ConnectQueue, FloodRefusals: l.FloodRefusals,
-		ConnectTimeout: l.ConnectTimeout, KeepAliveMin: l.KeepaliveMin, KeepAliveMax: l.KeepaliveMax,
-		Stalled: l.Stalled, TopicLevels: l.TopicLevels, TopicLength: l.TopicLength, ClientID: l.ClientID,
-		PlainMessage: int(l.PlainMessage), PlainFilters: l.PlainFilters, PlainSessions: l.PlainSessions,
-		Retained: uint64(l.Retained), RetainedBytes: uint64(l.RetainedBytes),
-		SharedGroups: uint64(l.SharedGroups), GuestSessions: l.GuestSessions,
-		CrowdHandshakes:         int(a.memory.budget.Load().Bytes / budgetPerHandshake),
-		ConnectionsPerNamespace: l.ConnectionsPerNamespace,
-		PresenceGrace:           c.Rooms.Grace, LiveTTL: c.Rooms.LiveTTL, TypingTTL: c.Rooms.TypingTTL,
-	}
+	l := broker.Limits{Limits: c.Limits, CrowdHandshakes: int(a.memory.budget.Load().Bytes / budgetPerHandshake)}
+	l.Connections, _ = a.share(&c.Limits)
+	return l
 }
 
 // dedupe returns the minimum time and the minimum number of entries for which a room keeps cids.
@@ -93,15 +70,12 @@ func (a *App) dedupe() (window time.Duration, keep uint64) {
 }
 
 // pendingBytes returns limits.pending_bytes, or a value that is never reached if the limit is off.
-func pendingBytes(l *config.Limits) int64 {
+func pendingBytes(l *limit.Limits) int64 {
 	if l.PendingBytes <= 0 {
 		return math.MaxInt64 / 4
 	}
 	return l.PendingBytes
 }
-
-// delayedShare is the part of limits.pending_bytes that publishes above a rate limit may use: one of so many.
-const delayedShare = 4
 
 // largestPacket is the largest remaining length of an MQTT packet.
 const largestPacket = 1<<28 - 1
@@ -124,7 +98,6 @@ func (a *App) ReloadLimits(c *config.Config) {
 	a.limited.Store(c)
 	l := &c.Limits
 	a.quotas.set(l)
-	a.calls.SetLimits(callLimits(l))
 	a.resizeBuffers()
 	_, places := a.share(l)
 	a.places.SetLimit(places)

@@ -103,7 +103,7 @@ func (a *App) openRules(o *Options) error {
 	a.writers = turns.NewGate[storage.UserKey](log.Space, a.node.FreeCommands)
 	a.calls = calls.New(calls.Config{
 		Log: a.logOfCalls(log), Store: a.store, Auth: chain, Before: a.before, AutoCreate: kind,
-		Limits: callLimits(&c.Limits), RoomMembers: c.Rooms.Members, Rooms: a.quotas.rooms, Refusals: a.refusals,
+		Limits: a.limits, RoomMembers: c.Rooms.Members, Rooms: a.quotas.rooms, Refusals: a.refusals,
 		Guests: newRoomGuests(c),
 		Events: a.events, NoSearch: !c.Search.Enabled, Logger: a.log, Online: online{a}, Relations: a.store,
 		OwnAttributes: c.Auth.OwnAttributes, Desks: deskNames(c), Visitors: a.quotas.visitors, HashKey: a.secrets.HashKey,
@@ -134,6 +134,7 @@ func (a *App) openRules(o *Options) error {
 		Streams: a.streams, Ready: a.ready, Elsewhere: a.roster.Elsewhere, LineageID: a.secrets.LineageID,
 		Rules: a.rules, Visibility: presence.Visibility{Rooms: a.store, Relations: a.store, BackendOnly: c.Auth.BackendOnly},
 		Quotas: a.quotas.users, PlainQuotas: a.quotas.plain, Addresses: a.quotas.addresses, Logins: a.quotas.logins, Refusals: a.refusals,
+		PresenceGrace: c.Rooms.Grace, LiveTTL: c.Rooms.LiveTTL, TypingTTL: c.Rooms.TypingTTL,
 		Limits: a.brokerLimits(c), Logger: a.log.With("component", "broker"), Alone: !c.Node.IOUring, Version: a.version,
 		Events: a.events, CopyPerID: c.Plain.Overlap == "each", Writers: a.writers, Backends: a.backends.Backends,
 		OnCheers: a.cdn.AddCheers, Cores: a.cores,

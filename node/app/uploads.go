@@ -11,17 +11,10 @@ import (
 // openUploads builds the calls of files.
 func (a *App) openUploads() {
 	a.uploads = files.New(files.Config{
-		Enabled: a.cfg.Files.Enabled, Node: a.nodeName(), Base: api.Base, Limits: a.uploadLimits,
+		Enabled: a.cfg.Files.Enabled, Node: a.nodeName(), Base: api.Base, Limits: a.limits,
 		Calls: a.calls, Store: a.store, Blobs: a.blobs, Pictures: a.pictures, Decoders: a.decoders,
 		Signer: a.auth, Barrier: a.awaitLog, Logger: a.log,
 	})
 	a.blobs.Handle(files.PartsPath, http.HandlerFunc(a.uploads.ServeParts))
 	a.onStop("uploads", func(context.Context) error { a.uploads.Close(); return nil })
-}
-
-func (a *App) uploadLimits() files.Limits {
-	l := a.limits()
-	return files.Limits{
-		File: l.File, BytesPerUser: l.FileBytesPerUser, BytesPerVisitor: l.VisitorFileBytes, UploadsPerUser: l.UploadsPerUser, Uploads: l.Uploads,
-	}
 }

@@ -146,14 +146,6 @@ func (c *Config) inheritLimits() {
 	}
 }
 
-// LargestMessage returns the size of the largest message of chat or plain topics, 0 = no limit.
-func (l *Limits) LargestMessage() int64 {
-	if l.Message <= 0 || l.PlainMessage <= 0 {
-		return 0
-	}
-	return max(l.Message, l.PlainMessage)
-}
-
 // fill sets the values that depend on the machine, and closes the listeners that are "off".
 func (c *Config) fill() error {
 	for _, bind := range []*string{

@@ -1,4 +1,4 @@
-// Package limit names the limits that can refuse a client, and counts the refusals of each. The name of a limit is its
+// Package limit has the names and values of the limits, and counts the refusals of each. The name of a limit is its
 // configuration key. It is part of the refusal, and a label of the metrics.
 package limit
 
