@@ -3,8 +3,6 @@ package calls
 import (
 	"context"
 	"encoding/json"
-	"fmt"
-	"strconv"
 
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/storage"
@@ -63,16 +61,7 @@ func (f *Followed) Polled() Polled {
 }
 
 // AppendJSON appends the answer as JSON. The messages keep their bytes.
-func (p Polled) AppendJSON(dst []byte) []byte {
-	dst = appendRaw(append(dst, `{"messages":`...), p.Messages)
-	dst = strconv.AppendUint(append(dst, `,"head":`...), p.Head, 10)
-	dst = strconv.AppendUint(append(dst, `,"first":`...), p.First, 10)
-	dst = strconv.AppendUint(append(dst, `,"next":`...), p.Next, 10)
-	if g := p.Gap; g != nil {
-		dst = fmt.Appendf(dst, `,"gap":{"from":%d,"to":%d,"first":%d}`, g.From, g.To, g.First)
-	}
-	return append(dst, '}')
-}
+func (p Polled) AppendJSON(dst []byte) []byte { return appendPage(dst, &p, &p.Messages) }
 
 // Follow begins to follow a room that the caller may read, after the entry with the given seq. nil = after the newest
 // entry.

@@ -64,36 +64,7 @@ type Page struct {
 }
 
 // AppendJSON appends the page as JSON. The messages keep their bytes.
-func (p Page) AppendJSON(dst []byte) []byte {
-	dst = append(dst, `{"messages":`...)
-	dst = appendRaw(dst, p.Messages)
-	dst = append(dst, `,"head":`...)
-	dst = strconv.AppendUint(dst, p.Head, 10)
-	dst = append(dst, `,"first":`...)
-	dst = strconv.AppendUint(dst, p.First, 10)
-	dst = append(dst, `,"more":`...)
-	dst = strconv.AppendBool(dst, p.More)
-	if p.Next != 0 {
-		dst = append(dst, `,"next":`...)
-		dst = strconv.AppendUint(dst, p.Next, 10)
-	}
-	return append(dst, '}')
-}
-
-func appendRaw(dst []byte, messages []json.RawMessage) []byte {
-	size := 128 // for the fields after the list
-	for _, m := range messages {
-		size += len(m) + 1
-	}
-	dst = append(slices.Grow(dst, size), '[')
-	for i, m := range messages {
-		if i > 0 {
-			dst = append(dst, ',')
-		}
-		dst = append(dst, m...)
-	}
-	return append(dst, ']')
-}
+func (p Page) AppendJSON(dst []byte) []byte { return appendPage(dst, &p, &p.Messages) }
 
 // History returns a page of a room that the caller may read. Expired entries are left out.
 func (c *Calls) History(_ context.Context, id auth.Identity, in HistoryInput) (Page, error) {

@@ -3,7 +3,6 @@ package calls
 import (
 	"context"
 	"encoding/json"
-	"strconv"
 
 	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
@@ -37,21 +36,7 @@ type InboxPage struct {
 }
 
 // AppendJSON appends the page as JSON. The entries keep their bytes.
-func (p InboxPage) AppendJSON(dst []byte) []byte {
-	dst = appendRaw(append(dst, `{"entries":`...), p.Entries)
-	for _, f := range [...]struct {
-		name string
-		n    uint64
-	}{{"head", p.Head}, {"first", p.First}, {"read", p.Read}, {"unread", p.Unread}} {
-		dst = append(append(append(dst, `,"`...), f.name...), `":`...)
-		dst = strconv.AppendUint(dst, f.n, 10)
-	}
-	dst = strconv.AppendBool(append(dst, `,"more":`...), p.More)
-	if p.Next != 0 {
-		dst = strconv.AppendUint(append(dst, `,"next":`...), p.Next, 10)
-	}
-	return append(dst, '}')
-}
+func (p InboxPage) AppendJSON(dst []byte) []byte { return appendPage(dst, &p, &p.Entries) }
 
 // Inbox returns a page of the caller's inbox, which has entries of the types invited, removed, role, mentioned and
 // contact.

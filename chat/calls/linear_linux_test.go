@@ -22,6 +22,7 @@ import (
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/protocol/envelope"
+	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/search"
@@ -34,7 +35,7 @@ type sample struct {
 }
 
 func sampleOf(s string) *sample {
-	quoted := string(envelope.AppendString(nil, s))
+	quoted := string(problem.AppendString(nil, s))
 	data := `{"text":` + quoted + `,"card":{"rows":[` + quoted + `]}}`
 	return &sample{
 		s: s, raw: []byte(s), data: []byte(data), body: []byte(`{"data":` + data + `}`), tail: []byte(`,"data":` + data),
@@ -79,7 +80,7 @@ func textFunctions(t *testing.T) []textFunction {
 		{"envelope.ParseHTTP", 0, func(in *sample) {
 			_, _ = envelope.ParseHTTP(envelope.Options{}, "application/json", "", "", "", in.body)
 		}},
-		{"envelope.AppendString", 0, func(in *sample) { envelope.AppendString(nil, in.s) }},
+		{"problem.AppendString", 0, func(in *sample) { problem.AppendString(nil, in.s) }},
 		{"envelope.DataOf envelope.ReplaceData", 0, func(in *sample) { _, _ = envelope.ReplaceData("a", in.tail, in.data) }},
 		{"envelope.ReplaceShownTexts", 0, func(in *sample) {
 			envelope.ReplaceShownTexts("a", in.tail, func(s string) (string, bool) { return s, true })

@@ -191,7 +191,7 @@ func (c *Calls) Announce(ctx context.Context, id auth.Identity, in AnnounceInput
 	}
 	data := in.Data
 	if in.Text != "" {
-		data = append(envelope.AppendString([]byte(`{"text":`), in.Text), '}')
+		data = append(problem.AppendString([]byte(`{"text":`), in.Text), '}')
 	}
 	if len(data) > maxAnnouncement {
 		return Acted{}, problem.New(problem.TooLarge, "An announcement has at most %d bytes; this one has %d.", maxAnnouncement, len(data))
@@ -222,7 +222,7 @@ func (c *Calls) Delete(ctx context.Context, id auth.Identity, in OnMessageInput)
 	}
 	tail := strconv.AppendUint([]byte(`,"target":`), in.Seq, 10)
 	if in.Reason != "" {
-		tail = envelope.AppendString(append(tail, `,"data":{"reason":`...), in.Reason)
+		tail = problem.AppendString(append(tail, `,"data":{"reason":`...), in.Reason)
 	} else {
 		tail = append(tail, `,"data":{`...)
 	}

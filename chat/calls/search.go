@@ -51,14 +51,7 @@ type Found struct {
 }
 
 // AppendJSON appends the page as JSON. The messages keep their bytes.
-func (f Found) AppendJSON(dst []byte) []byte {
-	dst = appendRaw(append(dst, `{"messages":`...), f.Messages)
-	dst = strconv.AppendBool(append(dst, `,"more":`...), f.More)
-	if f.Next != "" {
-		dst = problem.AppendString(append(dst, `,"next":`...), f.Next)
-	}
-	return append(dst, '}')
-}
+func (f Found) AppendJSON(dst []byte) []byte { return appendPage(dst, &f, &f.Messages) }
 
 // searchPosition is the position at which a search continues, encoded in the cursor. It grants no access: rights are
 // checked for every page.

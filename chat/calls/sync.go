@@ -75,25 +75,12 @@ func (s Synced) AppendJSON(dst []byte) []byte {
 	return append(dst, '}')
 }
 
-func (r *SyncedRoom) appendJSON(dst []byte) []byte {
-	dst = append(dst, `{"room":`...)
-	dst = problem.AppendString(dst, r.Room)
-	if r.Error != nil {
-		dst = append(dst, `,"error":`...)
-		return append(r.Error.AppendJSON(dst), '}')
+func (r SyncedRoom) appendJSON(dst []byte) []byte {
+	if r.Error == nil {
+		return appendPage(dst, &r, &r.Messages)
 	}
-	dst = append(dst, `,"from":`...)
-	dst = strconv.AppendUint(dst, r.From, 10)
-	dst = append(dst, `,"to":`...)
-	dst = strconv.AppendUint(dst, r.To, 10)
-	dst = append(dst, `,"gap":`...)
-	dst = strconv.AppendBool(dst, r.Gap)
-	dst = append(dst, `,"first":`...)
-	dst = strconv.AppendUint(dst, r.First, 10)
-	dst = append(dst, `,"live":`...)
-	dst = strconv.AppendBool(dst, r.Live)
-	dst = append(dst, `,"messages":`...)
-	return append(appendRaw(dst, r.Messages), '}')
+	dst = problem.AppendString(append(dst, `{"room":`...), r.Room)
+	return append(r.Error.AppendJSON(append(dst, `,"error":`...)), '}')
 }
 
 // syncedBytes is an upper bound for the size of a room in the answer, without its name and messages.

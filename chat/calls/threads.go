@@ -3,7 +3,6 @@ package calls
 import (
 	"context"
 	"encoding/json"
-	"strconv"
 
 	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
@@ -37,14 +36,7 @@ type ThreadsPage struct {
 }
 
 // AppendJSON appends the page as JSON. The messages keep their bytes.
-func (p ThreadsPage) AppendJSON(dst []byte) []byte {
-	dst = appendRaw(append(dst, `{"messages":`...), p.Messages)
-	dst = strconv.AppendBool(append(dst, `,"more":`...), p.More)
-	if p.Next != 0 {
-		dst = strconv.AppendUint(append(dst, `,"next":`...), p.Next, 10)
-	}
-	return append(dst, '}')
-}
+func (p ThreadsPage) AppendJSON(dst []byte) []byte { return appendPage(dst, &p, &p.Messages) }
 
 // Threads returns the messages with answers in a room that the caller may read.
 func (c *Calls) Threads(_ context.Context, id auth.Identity, in ThreadsInput) (ThreadsPage, error) {

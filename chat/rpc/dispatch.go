@@ -167,6 +167,11 @@ func Encode(result any) (json.RawMessage, error) {
 	case appender:
 		return r.AppendJSON(nil), nil
 	}
+	return EncodeFields(result)
+}
+
+// EncodeFields is Encode without regard to a method AppendJSON.
+func EncodeFields(result any) (json.RawMessage, error) {
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)
