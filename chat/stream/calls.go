@@ -139,7 +139,7 @@ func (s *Service) finish(ctx context.Context, id auth.Identity, in StreamEndInpu
 	if bad := s.cfg.Calls.CheckSize(len(in.Text)); bad != nil {
 		return bad
 	}
-	data := append(envelope.AppendString([]byte(`{"text":`), in.Text), '}')
+	data := append(problem.AppendString([]byte(`{"text":`), in.Text), '}')
 	cmd, err := s.cfg.Calls.AppendOf(id, in.Room, &envelope.Message{Type: storage.TypeEdit, Target: in.Seq, Data: data})
 	if err != nil {
 		return err

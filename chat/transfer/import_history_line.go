@@ -13,6 +13,7 @@ import (
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/protocol/envelope"
+	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -208,7 +209,7 @@ func (m *HistoryMessage) setData() error {
 	case !topic.ValidType(m.Type) || !(&storage.Entry{Type: m.Type}).Message():
 		return fmt.Errorf("%.40q is not a type of a message", m.Type)
 	case m.Data == nil:
-		m.Data = append(envelope.AppendString([]byte(`{"text":`), m.Text), '}')
+		m.Data = append(problem.AppendString([]byte(`{"text":`), m.Text), '}')
 		return nil
 	case m.Text != "":
 		return errors.New("a message has either text or data")

@@ -14,6 +14,7 @@ import (
 	"github.com/madang-chat/madang/chat/transfer"
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/protocol/envelope"
+	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage/command"
 )
 
@@ -121,7 +122,7 @@ func (c *Converter) convert(r *Room, dir string, m *message) (out *transfer.Hist
 func fit(s string, limit int) string {
 	const frame, longestEscape = len(`{"text":""}`), len(`\u0000`)
 	for limit > 0 && s != "" && longestEscape*len(s)+frame > limit {
-		over := len(envelope.AppendString(nil, s)) - len(`""`) + frame - limit
+		over := len(problem.AppendString(nil, s)) - len(`""`) + frame - limit
 		if over <= 0 {
 			break
 		}

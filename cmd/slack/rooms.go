@@ -10,7 +10,7 @@ import (
 
 	"github.com/madang-chat/madang/chat/transfer"
 	"github.com/madang-chat/madang/internal/text"
-	"github.com/madang-chat/madang/protocol/envelope"
+	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -129,7 +129,7 @@ func (c *Converter) newRoom(list string, in *listedRoom) *Room {
 	r.hasLostPurpose = in.Topic.Value != "" && in.Purpose.Value != "" && in.Topic != in.Purpose
 	if about, _ := c.markdown(cmp.Or(in.Topic.Value, in.Purpose.Value)); about != "" {
 		r.hasCutTopic = len(about) > maxTopicBytes
-		r.settings.Attributes = map[string]json.RawMessage{"topic": envelope.AppendString(nil, text.FirstBytes(about, maxTopicBytes))}
+		r.settings.Attributes = map[string]json.RawMessage{"topic": problem.AppendString(nil, text.FirstBytes(about, maxTopicBytes))}
 	}
 	return r
 }

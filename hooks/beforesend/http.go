@@ -11,7 +11,7 @@ import (
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/webhook"
 	"github.com/madang-chat/madang/internal/clock"
-	"github.com/madang-chat/madang/protocol/envelope"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 // poster is implemented by *webhook.Endpoint.
@@ -54,18 +54,18 @@ func (h httpHook) CheckMessage(ctx context.Context, m *hooks.Message) error {
 
 // body returns the question as JSON: the complete message as it would be delivered.
 func body(m *hooks.Message) []byte {
-	b := envelope.AppendString([]byte(`{"room":`), m.Room)
-	b = envelope.AppendString(append(b, `,"from":{"user":`...), m.User)
+	b := problem.AppendString([]byte(`{"room":`), m.Room)
+	b = problem.AppendString(append(b, `,"from":{"user":`...), m.User)
 	if m.Name != "" {
-		b = envelope.AppendString(append(b, `,"name":`...), m.Name)
+		b = problem.AppendString(append(b, `,"name":`...), m.Name)
 	}
 	if m.Guest {
 		b = append(b, `,"guest":true`...)
 	}
 	if m.Device != "" {
-		b = envelope.AppendString(append(b, `,"device":`...), m.Device)
+		b = problem.AppendString(append(b, `,"device":`...), m.Device)
 	}
-	b = envelope.AppendString(append(b, `},"type":`...), m.Type)
+	b = problem.AppendString(append(b, `},"type":`...), m.Type)
 	if fields := m.Fields[1 : len(m.Fields)-1]; len(fields) > 0 {
 		b = append(append(b, ','), fields...)
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/protocol/envelope"
+	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -38,7 +39,7 @@ func Form(e *storage.Entry, f *storage.Fold, edit *storage.Entry, mine []string)
 		} else {
 			dst = append(dst, ',')
 		}
-		dst = strconv.AppendUint(append(envelope.AppendString(dst, r.Emoji), ':'), r.N, 10)
+		dst = strconv.AppendUint(append(problem.AppendString(dst, r.Emoji), ':'), r.N, 10)
 	}
 	if len(f.Reactions) > 0 {
 		dst = append(dst, '}')
@@ -49,7 +50,7 @@ func Form(e *storage.Entry, f *storage.Fold, edit *storage.Entry, mine []string)
 		} else {
 			dst = append(dst, ',')
 		}
-		dst = envelope.AppendString(dst, emoji)
+		dst = problem.AppendString(dst, emoji)
 	}
 	if len(mine) > 0 {
 		dst = append(dst, ']')

@@ -73,7 +73,7 @@ func (m *Message) AppendTail(dst []byte) []byte {
 	}
 	if m.CID != "" {
 		dst = append(dst, `,"cid":`...)
-		dst = AppendString(dst, m.CID)
+		dst = problem.AppendString(dst, m.CID)
 	}
 	dst = appendNumber(dst, `,"target":`, m.Target)
 	dst = appendNumber(dst, `,"reply_to":`, m.ReplyTo)
@@ -82,7 +82,7 @@ func (m *Message) AppendTail(dst []byte) []byte {
 		dst = append(dst, `,"mentions":`...)
 		sep := byte('[')
 		for _, u := range m.Mentions {
-			dst = AppendString(append(dst, sep), u)
+			dst = problem.AppendString(append(dst, sep), u)
 			sep = ','
 		}
 		dst = append(dst, ']')
@@ -92,7 +92,7 @@ func (m *Message) AppendTail(dst []byte) []byte {
 	dst = appendNumber(dst, `,"ttl":`, uint64(max(m.TTL, 0)))
 	if m.CollapseKey != "" {
 		dst = append(dst, `,"collapse_key":`...)
-		dst = AppendString(dst, m.CollapseKey)
+		dst = problem.AppendString(dst, m.CollapseKey)
 	}
 	if m.IfVer != nil {
 		dst = append(dst, `,"if_ver":`...)
@@ -166,7 +166,3 @@ func appendSized(b []byte, s string) []byte {
 	b = binary.AppendUvarint(b, uint64(len(s)))
 	return append(b, s...)
 }
-
-// AppendString appends s as a JSON string in UTF-8 without HTML escaping. It escapes control characters and
-// U+2028/U+2029, and replaces each invalid byte by U+FFFD.
-func AppendString(dst []byte, s string) []byte { return problem.AppendString(dst, s) }

@@ -12,17 +12,13 @@ func fileIDs(v []byte) (ids []string, ok bool) {
 	if v[0] != '[' {
 		return nil, false
 	}
-	e := elements{b: v, depth: 1}
-	for {
-		quoted, verdict, more := e.next()
-		if !more {
-			return ids, verdict == valid
-		}
-		if quoted[0] != '"' || !command.ValidFileID(unquote(quoted)) {
+	for e := range children(v) {
+		if e.value[0] != '"' || !command.ValidFileID(unquote(e.value)) {
 			return nil, false
 		}
-		ids = append(ids, unquote(quoted))
+		ids = append(ids, unquote(e.value))
 	}
+	return ids, true
 }
 
 // listsFiles reports whether a JSON value is a list of at least one id.

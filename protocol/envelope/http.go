@@ -48,7 +48,7 @@ func parseJSON(typ string, body []byte, opt Options) (Message, *problem.Problem)
 	case v != valid:
 		return Message{}, v.refusal(opt.depth())
 	case o.unknown != nil:
-		if p := refuseSpelling(body, opt.depth(), keyNames[:]); p != nil {
+		if p := refuseSpelling(body, keyNames[:]); p != nil {
 			return Message{}, p
 		}
 		return Message{}, problem.New(problem.BadPayload,

@@ -48,20 +48,16 @@ func keyOf(name string) (key, bool) {
 // refuseSpelling refuses an object in which a key of an envelope is misspelled, such as "replyTo" or "Reply-To" for
 // reply_to. Libraries for other languages write keys like that. Stored as content, the object would lose what the key
 // says. b is a valid object, and known has the keys of its envelope.
-func refuseSpelling(b []byte, depth int, known []string) *problem.Problem {
-	m := members{b: b, depth: depth}
-	for {
-		name, _, _, more := m.next()
-		if !more {
-			return nil
-		}
+func refuseSpelling(b []byte, known []string) *problem.Problem {
+	for m := range children(b) {
 		for _, k := range known {
-			if sent := name[1 : len(name)-1]; string(sent) != k && sameLetters(sent, k) {
+			if sent := m.name[1 : len(m.name)-1]; string(sent) != k && sameLetters(sent, k) {
 				return problem.New(problem.BadPayload, "An envelope has %s, not %s; to send the object as content, put it into data.",
-					k, shortKey(name))
+					k, shortKey(m.name))
 			}
 		}
 	}
+	return nil
 }
 
 // sameLetters reports whether name is known with other upper-case letters, underscores and hyphens. known is in lower
@@ -107,8 +103,8 @@ func (o *object) noteName(name []byte) {
 func (o *object) resemblesEnvelope() bool { return (o.hasData || o.has(keyFiles)) && o.named > 1 }
 
 // refusal explains why b, the JSON of the object, is no envelope of MQTT.
-func (o *object) refusal(b []byte, depth int) *problem.Problem {
-	if p := refuseSpelling(b, depth, keyNames[:]); p != nil {
+func (o *object) refusal(b []byte) *problem.Problem {
+	if p := refuseSpelling(b, keyNames[:]); p != nil {
 		return p
 	}
 	var fault string
@@ -137,18 +133,8 @@ func (o *object) optional(k key) ([]byte, bool) {
 // are always known keys.
 func readObject(b []byte, opt Options, isStrict bool) (object, verdict) {
 	var o object
-	m := members{b: b, depth: opt.depth()}
-	for {
-		name, value, v, more := m.next()
-		if !more {
-			if v == valid && m.i != len(b) {
-				v = invalid
-			}
-			if !isStrict && o.has(keySilent) && !o.has(keyCID) {
-				o.unknown = []byte(`"silent"`)
-			}
-			return o, checkSyntax(b, v)
-		}
+	v := scan(b, opt.depth(), func(m child) bool {
+		name, value := m.name, m.value
 		letters := name[1 : len(name)-1]
 		if bytes.IndexByte(name, '\\') >= 0 {
 			letters = []byte(unquote(name))
@@ -165,7 +151,12 @@ func readObject(b []byte, opt Options, isStrict bool) (object, verdict) {
 		default:
 			o.values[k] = value
 		}
+		return true
+	})
+	if !isStrict && o.has(keySilent) && !o.has(keyCID) {
+		o.unknown = []byte(`"silent"`)
 	}
+	return o, v
 }
 
 // open sets the fields of m from an envelope.
@@ -272,30 +263,20 @@ func (m *Message) readMentions(v []byte) *problem.Problem {
 		m.Mentions = []string{}
 	}
 	seen := 0
-	e := elements{b: v, depth: 1}
-next:
-	for {
-		name, verdict, more := e.next()
-		if !more {
-			if verdict != valid { // a nested list
-				return bad()
-			}
-			return nil
-		}
-		if seen++; seen > MaxMentions || name[0] != '"' {
+	for e := range children(v) {
+		seen++
+		if seen > MaxMentions || e.value[0] != '"' {
 			return bad()
 		}
-		user := unquote(name)
+		user := unquote(e.value)
 		if !topic.ValidUser(user) {
 			return problem.New(problem.BadPayload, "mentions holds %.40q, which is not a valid user name.", user)
 		}
-		for _, u := range m.Mentions {
-			if u == user {
-				continue next
-			}
+		if !slices.Contains(m.Mentions, user) {
+			m.Mentions = append(m.Mentions, user)
 		}
-		m.Mentions = append(m.Mentions, user)
 	}
+	return nil
 }
 
 // parseUint parses a non-negative integer of at most MaxNumber, which must consist of digits only.
@@ -328,19 +309,15 @@ func printable(s string, most int) bool {
 
 // Reaction returns the emoji of a validated reaction, and whether the reaction is removed.
 func (m *Message) Reaction() (emoji string, off bool) {
-	all := members{b: m.Data, depth: len(m.Data)}
-	for {
-		name, value, _, more := all.next()
-		if !more {
-			return emoji, off
-		}
-		switch unquote(name) {
+	for member := range children(m.Data) {
+		switch unquote(member.name) {
 		case "emoji":
-			emoji = unquote(value)
+			emoji = unquote(member.value)
 		case "on":
-			off = string(value) == "false"
+			off = string(member.value) == "false"
 		}
 	}
+	return emoji, off
 }
 
 // checkReaction validates the data {"emoji":"👍","on":true}, and gives the emoji the form in which it is counted. The
@@ -355,13 +332,8 @@ func (m *Message) checkReaction() *problem.Problem {
 	}
 	emoji, on := false, false
 	data := m.Data
-	all := members{b: data, depth: len(data)} // data is already scanned and within the depth limit
-	for {
-		name, value, _, more := all.next()
-		if !more {
-			break
-		}
-		switch unquote(name) {
+	for member := range children(data) {
+		switch value := member.value; unquote(member.name) {
 		case "emoji":
 			if emoji || value[0] != '"' {
 				return bad()
@@ -372,7 +344,7 @@ func (m *Message) checkReaction() *problem.Problem {
 				return bad()
 			}
 			if form := text.Emoji(s); form != s && len(form) <= MaxEmoji {
-				m.Data = slices.Concat(data[:all.i-len(value)], AppendString(nil, form), data[all.i:])
+				m.Data = slices.Concat(data[:member.end-len(value)], problem.AppendString(nil, form), data[member.end:])
 			}
 		case "on":
 			if on || (string(value) != "true" && string(value) != "false") {

@@ -89,7 +89,7 @@ func (m *Message) read(payload []byte, opt Options) *problem.Problem {
 			case o.isEnvelope():
 				return m.open(&o)
 			case o.resemblesEnvelope():
-				return o.refusal(body, depth)
+				return o.refusal(body)
 			default:
 				m.Data = body
 				return nil

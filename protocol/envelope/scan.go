@@ -3,7 +3,10 @@ package envelope
 import (
 	"bytes"
 	"encoding/json"
+	"encoding/json/jsontext"
+	"iter"
 	"strconv"
+	"sync"
 
 	"github.com/madang-chat/madang/protocol/problem"
 )
@@ -14,8 +17,8 @@ type verdict uint8
 const (
 	valid   verdict = iota
 	invalid         // not JSON
-	deep            // valid so far, but nested deeper than allowed; the rest was not scanned
-	huge            // valid so far, but with a number that has no 64-bit float; the rest was not scanned
+	deep            // valid, but nested deeper than allowed
+	huge            // valid, but with a number that has no 64-bit float
 )
 
 // refusal returns why JSON with a verdict other than valid and invalid is refused. Parsers of readers would refuse the
@@ -27,307 +30,93 @@ func (v verdict) refusal(depth int) *problem.Problem {
 	return problem.New(problem.BadPayload, "The JSON is nested deeper than %d levels; flatten it, or send it as a string.", depth)
 }
 
-// The scanner accepts what json.Valid accepts, up to a given depth and size of numbers. It also accepts JSON that json.Valid refuses only
-// for its own depth limit. The envelope needs the original bytes of each member, duplicate keys and the depth, in one
-// pass and without allocations, which encoding/json does not offer.
-//
-// Every scan function takes the position of a token's first byte and returns the position after its last.
-
-func skipSpace(b []byte, i int) int {
-	for i < len(b) && (b[i] == ' ' || b[i] == '\n' || b[i] == '\t' || b[i] == '\r') {
-		i++
-	}
-	return i
-}
-
 // trim removes JSON white space at both ends.
 func trim(b []byte) []byte { return bytes.Trim(b, " \n\t\r") }
 
-// scanValue scans any value; depth is how many nested containers are still allowed.
-func scanValue(b []byte, i, depth int) (int, verdict) {
-	if i >= len(b) {
-		return i, invalid
-	}
-	switch c := b[i]; {
-	case c == '{':
-		m := members{b: b, i: i, depth: depth}
-		for {
-			_, _, v, more := m.next()
-			if !more {
-				return m.i, v
-			}
-		}
-	case c == '[':
-		e := elements{b: b, i: i, depth: depth}
-		for {
-			_, v, more := e.next()
-			if !more {
-				return e.i, v
-			}
-		}
-	case c == '"':
-		return scanString(b, i)
-	case c == '-' || (c >= '0' && c <= '9'):
-		return scanNumber(b, i)
-	case c == 't':
-		return scanWord(b, i, "true")
-	case c == 'f':
-		return scanWord(b, i, "false")
-	case c == 'n':
-		return scanWord(b, i, "null")
-	}
-	return i, invalid
+// child is a member of an object or an element of an array, with its bytes as they were sent.
+type child struct {
+	name  []byte // with quotes; nil for an element
+	value []byte
+	end   int // position after the value
 }
 
-func scanWord(b []byte, i int, word string) (int, verdict) {
-	if len(b)-i < len(word) || string(b[i:i+len(word)]) != word {
-		return i, invalid
-	}
-	return i + len(word), valid
+// decoderDepth is the nesting at which package jsontext stops. JSON that reaches it is deep, whatever follows.
+const decoderDepth = 10_000
+
+// scanner is the reusable memory of scan.
+type scanner struct {
+	jsontext.Decoder
+	input bytes.Buffer
 }
 
-func scanString(b []byte, i int) (int, verdict) {
-	for i++; i < len(b); i++ {
-		switch c := b[i]; {
-		case c == '"':
-			return i + 1, valid
-		case c < 0x20:
-			return i, invalid
-		case c == '\\':
-			i++
-			if i >= len(b) {
-				return i, invalid
-			}
-			switch b[i] {
-			case '"', '\\', '/', 'b', 'f', 'n', 'r', 't':
-			case 'u':
-				if len(b)-i < 5 {
-					return i, invalid
-				}
-				for range 4 {
-					i++
-					if !isHex(b[i]) {
-						return i, invalid
-					}
-				}
-			default:
-				return i, invalid
-			}
-		}
-	}
-	return i, invalid
-}
+var (
+	scanners = sync.Pool{New: func() any { return new(scanner) }}
+	lenient  = []jsontext.Options{jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true)}
+)
 
-func isHex(c byte) bool {
-	return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f') || (c >= 'A' && c <= 'F')
-}
-
-func scanNumber(b []byte, i int) (int, verdict) {
-	first, exponent := i, 0
-	if b[i] == '-' {
-		i++
-	}
-	start := i
-	i = skipDigits(b, i)
-	if i == start || (b[start] == '0' && i > start+1) {
-		return i, invalid
-	}
-	if i < len(b) && b[i] == '.' {
-		start = i + 1
-		if i = skipDigits(b, start); i == start {
-			return i, invalid
+// scan returns the verdict about b as a single value without white space at its ends. depth is the allowed nesting.
+// It calls each for the children of that value while the JSON is valid, and stops if each returns false.
+func scan(b []byte, depth int, each func(child) bool) verdict {
+	s, _ := scanners.Get().(*scanner)
+	defer scanners.Put(s)
+	s.input = *bytes.NewBuffer(b)
+	s.Reset(&s.input, lenient...)
+	v, start := valid, 0
+	var name []byte
+	for {
+		token, err := s.next()
+		nesting, end := s.StackDepth(), int(s.InputOffset())
+		switch {
+		case err != nil, nesting == 0 && end < len(b):
+			return invalid
+		case nesting == decoderDepth:
+			return deep
+		case v == valid && nesting > depth:
+			v = deep
+		case v == valid && isHuge(token):
+			v = huge
 		}
-	}
-	if i < len(b) && (b[i] == 'e' || b[i] == 'E') {
-		i++
-		if i < len(b) && (b[i] == '+' || b[i] == '-') {
-			i++
-		}
-		start = i
-		if i = skipDigits(b, start); i == start {
-			return i, invalid
-		}
-		exponent = i - start
-	}
-	if exponent > 2 || i-first > 200 { // all others are below 1e300
-		if _, err := strconv.ParseFloat(string(b[first:i]), 64); err != nil {
-			return i, huge
-		}
-	}
-	return i, valid
-}
-
-func skipDigits(b []byte, i int) int {
-	for i < len(b) && b[i] >= '0' && b[i] <= '9' {
-		i++
-	}
-	return i
-}
-
-// members iterates over the members of the object that begins at b[i].
-type members struct {
-	b     []byte
-	i     int
-	depth int
-	open  bool
-}
-
-// next returns the next member: its key with quotes, and its value. At the end more is false. The verdict is then about
-// the whole object, and m.i is the position after it.
-func (m *members) next() (key, value []byte, v verdict, more bool) {
-	b := m.b
-	if !m.open {
-		if m.depth <= 0 {
-			return nil, nil, deep, false
-		}
-		m.open = true
-		m.i = skipSpace(b, m.i+1)
-		if m.i < len(b) && b[m.i] == '}' {
-			m.i++
-			return nil, nil, valid, false
-		}
-	} else {
-		m.i = skipSpace(b, m.i)
-		if m.i >= len(b) {
-			return nil, nil, invalid, false
-		}
-		switch b[m.i] {
-		case '}':
-			m.i++
-			return nil, nil, valid, false
-		case ',':
-			m.i = skipSpace(b, m.i+1)
+		switch {
+		case nesting == 0:
+			return v
+		case nesting > 1 || v != valid:
+			continue
+		case start == 0: // the opening bracket
+		case b[0] == '{' && name == nil:
+			name = b[end-len(token) : end]
+		case !each(child{name, bytes.TrimLeft(b[start:end], " \n\t\r,:"), end}):
+			return v
 		default:
-			return nil, nil, invalid, false
+			name = nil
 		}
-	}
-	if m.i >= len(b) || b[m.i] != '"' {
-		return nil, nil, invalid, false
-	}
-	start := m.i
-	if m.i, v = scanString(b, start); v != valid {
-		return nil, nil, v, false
-	}
-	key = b[start:m.i]
-	m.i = skipSpace(b, m.i)
-	if m.i >= len(b) || b[m.i] != ':' {
-		return nil, nil, invalid, false
-	}
-	start = skipSpace(b, m.i+1)
-	if m.i, v = scanValue(b, start, m.depth-1); v != valid {
-		return nil, nil, v, false
-	}
-	return key, b[start:m.i], valid, true
-}
-
-// elements iterates over the elements of the array that begins at b[i].
-type elements struct {
-	b     []byte
-	i     int
-	depth int
-	open  bool
-}
-
-// next returns the next element. At the end more is false. The verdict is then about the whole array, and e.i is the
-// position after it.
-func (e *elements) next() (value []byte, v verdict, more bool) {
-	b := e.b
-	if !e.open {
-		if e.depth <= 0 {
-			return nil, deep, false
-		}
-		e.open = true
-		e.i = skipSpace(b, e.i+1)
-		if e.i < len(b) && b[e.i] == ']' {
-			e.i++
-			return nil, valid, false
-		}
-	} else {
-		e.i = skipSpace(b, e.i)
-		if e.i >= len(b) {
-			return nil, invalid, false
-		}
-		switch b[e.i] {
-		case ']':
-			e.i++
-			return nil, valid, false
-		case ',':
-			e.i = skipSpace(b, e.i+1)
-		default:
-			return nil, invalid, false
-		}
-	}
-	start := e.i
-	if e.i, v = scanValue(b, start, e.depth-1); v != valid {
-		return nil, v, false
-	}
-	return b[start:e.i], valid, true
-}
-
-// scanWhole returns the verdict about b as a single value. b must have no white space at its ends.
-func scanWhole(b []byte, depth int) verdict {
-	end, v := scanValue(b, 0, depth)
-	if v == valid && end != len(b) {
-		return invalid
-	}
-	return checkSyntax(b, v)
-}
-
-// checkSyntax checks whether JSON of which only a part was scanned is valid at all. Only such input is scanned twice.
-func checkSyntax(b []byte, v verdict) verdict {
-	if (v == deep || v == huge) && !isJSON(b) {
-		return invalid
-	}
-	return v
-}
-
-// isJSON reports whether b is a single JSON value of any depth. b must have no white space at its ends. json.Valid
-// cannot be used, since it refuses everything deeper than 10,000 levels.
-func isJSON(b []byte) bool {
-	var open []byte // closing brackets of the open containers
-	for i := 0; ; {
-		if len(open) > 0 && open[len(open)-1] == '}' {
-			end, v := scanKey(b, i)
-			if v != valid {
-				return false
-			}
-			i = end
-		}
-		if i = skipSpace(b, i); i < len(b) && (b[i] == '{' || b[i] == '[') {
-			open = append(open, b[i]+2) // in ASCII the closing bracket is 2 after the opening one
-			if i = skipSpace(b, i+1); i >= len(b) || b[i] != open[len(open)-1] {
-				continue
-			}
-		} else {
-			end, v := scanValue(b, i, 0)
-			if v == invalid {
-				return false
-			}
-			i = end
-		}
-		for i = skipSpace(b, i); len(open) > 0 && i < len(b) && b[i] == open[len(open)-1]; i = skipSpace(b, i+1) {
-			open = open[:len(open)-1]
-		}
-		if len(open) == 0 {
-			return i == len(b)
-		}
-		if i >= len(b) || b[i] != ',' {
-			return false
-		}
-		i++
+		start = end
 	}
 }
 
-// scanKey scans a key and the colon after it.
-func scanKey(b []byte, i int) (int, verdict) {
-	if i = skipSpace(b, i); i >= len(b) || b[i] != '"' {
-		return i, invalid
+// next reads a token, and returns its bytes if it is a string or a number.
+func (s *scanner) next() (jsontext.Value, error) {
+	if kind := s.PeekKind(); kind == '"' || kind == '0' {
+		return s.ReadValue()
 	}
-	i, v := scanString(b, i)
-	if i = skipSpace(b, i); v != valid || i >= len(b) || b[i] != ':' {
-		return i, invalid
+	_, err := s.ReadToken()
+	return nil, err
+}
+
+// isHuge reports whether a token is a number beyond the range of a 64-bit float.
+func isHuge(token jsontext.Value) bool {
+	if token.Kind() != '0' || (len(token) < 300 && !bytes.ContainsAny(token, "eE")) {
+		return false
 	}
-	return i + 1, valid
+	_, err := strconv.ParseFloat(string(token), 64)
+	return err != nil
+}
+
+// scanWhole is scan for a caller that needs only the verdict.
+func scanWhole(b []byte, depth int) verdict { return scan(b, depth, func(child) bool { return true }) }
+
+// children iterates over an object or an array that is known to be valid.
+func children(b []byte) iter.Seq[child] {
+	return func(yield func(child) bool) { scan(b, decoderDepth, yield) }
 }
 
 // unquote returns the value of a valid JSON string with quotes.

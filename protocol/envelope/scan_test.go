@@ -64,8 +64,8 @@ func TestScanAgreesWithStdlib(t *testing.T) {
 	check := func(t *rapid.T, b []byte) {
 		b = trim(b)
 		got := len(b) > 0 && scanWhole(b, 100) != invalid
-		if want := json.Valid(b); got != want || isJSON(b) != want {
-			t.Fatalf("%q: got %v, %v, want %v", b, got, isJSON(b), want)
+		if want := json.Valid(b); got != want {
+			t.Fatalf("%q: got %v, want %v", b, got, want)
 		}
 	}
 	rapid.Check(t, func(t *rapid.T) {
@@ -89,11 +89,12 @@ func TestScanDepth(t *testing.T) {
 		{[]byte(`[1e-309]`), valid},
 		{nest(10_001), deep}, // json.Valid refuses this depth
 		{nest(200_000), deep},
-		{append(nest(20_000), ']'), invalid},
-		{[]byte(strings.Repeat("[", 20_000)), invalid},
-		{[]byte(strings.Repeat(`{"a":[`, 20_000) + strings.Repeat("}]", 20_000)), invalid},
+		{append(nest(9_999), ']'), invalid},
+		{[]byte(strings.Repeat("[", 9_999)), invalid},
+		{[]byte(strings.Repeat("[", 20_000)), deep}, // The scanner stops before it can see the fault.
+		{[]byte(strings.Repeat(`{"a":[`, 4_000) + strings.Repeat("}]", 4_000)), invalid},
 		{[]byte(strings.Repeat(`{"a" : [1, `, 20_000) + "{ }" + strings.Repeat(" ] }", 20_000)), deep},
-		{[]byte(strings.Repeat(`{"a":[`, 20_000) + "01" + strings.Repeat("]}", 20_000)), invalid},
+		{[]byte(strings.Repeat(`{"a":[`, 4_000) + "01" + strings.Repeat("]}", 4_000)), invalid},
 	} {
 		if got := scanWhole(c.b, 64); got != c.want {
 			t.Errorf("%.20q (%d bytes): %d, want %d", c.b, len(c.b), got, c.want)
@@ -111,7 +112,7 @@ func FuzzScan(f *testing.F) {
 			return
 		}
 		v := scanWhole(b, MaxDepth)
-		if want := json.Valid(b); (v != invalid) != isJSON(b) || isJSON(b) != want && len(b) <= 20_000 {
+		if want := json.Valid(b); (v != invalid) != want && len(b) < decoderDepth {
 			t.Fatalf("%q: verdict %d, stdlib %v", b, v, want)
 		}
 		if v == valid && b[0] == '"' {

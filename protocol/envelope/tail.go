@@ -11,7 +11,6 @@ import (
 const (
 	tailData     = `,"data":`
 	tailEncoding = `,"encoding":"base64"`
-	tailDepth    = 1 << 10 // high enough for everything that Parse accepts
 )
 
 // DataOf returns the data in the output of AppendTail, and whether it is base64 of binary data. The data aliases tail,
@@ -22,17 +21,12 @@ func DataOf(tail []byte) (data []byte, base64 bool) {
 	}
 	b := make([]byte, 0, len(tail)+1)
 	b = append(append(append(b, '{'), tail[1:]...), '}')
-	m := members{b: b, depth: tailDepth}
-	for {
-		key, value, v, more := m.next()
-		if !more || v != valid {
-			break
-		}
-		switch string(key) {
+	for m := range children(b) {
+		switch string(m.name) {
 		case `"encoding"`:
 			base64 = true
 		case `"data"`:
-			data = value
+			data = m.value
 		}
 	}
 	if n := len(tail) - len(data); data == nil || n < 0 || !bytes.HasSuffix(tail[:n], []byte(tailData)) {

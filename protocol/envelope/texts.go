@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/madang-chat/madang/internal/text"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 // minEncoded is the length from which a string in base64 counts as encoded bytes, such as ciphertext.
@@ -39,7 +40,7 @@ func replaceTexts(
 	done := 0 // bytes of data that out has
 	visit := func(quoted []byte, end int) {
 		if s, changed := replace(unquote(quoted)); changed {
-			out, done = AppendString(append(out, data[done:end-len(quoted)]...), s), end
+			out, done = problem.AppendString(append(out, data[done:end-len(quoted)]...), s), end
 		}
 	}
 	switch {
@@ -47,10 +48,9 @@ func replaceTexts(
 	case data[0] == '"':
 		visit(data, len(data))
 	case data[0] == '{':
-		all := members{b: data, depth: len(data)} // data is already scanned and within the depth limit
-		for name, value, _, more := all.next(); more; name, value, _, more = all.next() {
-			if value[0] == '"' && isText(unquote(name), value) {
-				visit(value, all.i)
+		for m := range children(data) {
+			if m.value[0] == '"' && isText(unquote(m.name), m.value) {
+				visit(m.value, m.end)
 			}
 		}
 	}
@@ -80,13 +80,12 @@ func ReplaceShownTexts(typ string, tail []byte, replace func(string) (s string, 
 	}
 	var changed []byte
 	done := 0 // bytes of meta that changed has
-	all := members{b: meta, depth: len(meta)}
-	for name, value, _, more := all.next(); more; name, value, _, more = all.next() {
-		if unquote(name) != "push" {
+	for m := range children(meta) {
+		if unquote(m.name) != "push" {
 			continue
 		}
-		if replaced := replaceTexts(value, func(string, []byte) bool { return true }, replace); replaced != nil {
-			changed, done = append(append(changed, meta[done:all.i-len(value)]...), replaced...), all.i
+		if replaced := replaceTexts(m.value, func(string, []byte) bool { return true }, replace); replaced != nil {
+			changed, done = append(append(changed, meta[done:m.end-len(m.value)]...), replaced...), m.end
 		}
 	}
 	if changed == nil {
