@@ -96,7 +96,7 @@ func (l *testLog) head(name string) Head {
 // json decodes the delivered form of one entry.
 func (l *testLog) json(name string, seq uint64, into any) {
 	l.t.Helper()
-	es, err := l.s.Entries(room(name), seq, seq, 1, 1)
+	es, err := l.s.View(room(name)).Page(seq, seq, 1, 1)
 	if err != nil || len(es) != 1 {
 		l.t.Fatalf("entry %d of %s: %d entries, %v", seq, name, len(es), err)
 	}
@@ -213,7 +213,7 @@ func TestDeliveredBytes(t *testing.T) {
 	c.From.Name, c.From.Level, c.Device = "Al\"ice\x01\xff", &level, "web\\1"
 	c.Tail = []byte(`,"cid":"c-7f3","data":{"text":"안녕"}`)
 	l.done(c)
-	es, err := l.s.Entries(room("general"), 1, 1, 1, 0)
+	es, err := l.s.View(room("general")).Page(1, 1, 1, 0)
 	if err != nil || len(es) != 1 {
 		t.Fatalf("%d entries, %v", len(es), err)
 	}
@@ -233,7 +233,7 @@ func TestTTL(t *testing.T) {
 			c := say("r", "ann", "hi")
 			c.TTL = tc.ttl
 			l.done(c)
-			es, err := l.s.Entries(room("r"), 1, 1, 1, 0)
+			es, err := l.s.View(room("r")).Page(1, 1, 1, 0)
 			if err != nil || es[0].Expiry != tc.want || es[0].Expiry >= 1<<53 {
 				t.Fatalf("expiry %d, %v, want %d", es[0].Expiry, err, tc.want)
 			}

@@ -120,7 +120,7 @@ func BenchmarkSearch(b *testing.B) {
 				for before := ^uint64(0); before != 0 && n < f.Limit; rounds++ {
 					work := 10_000
 					f.Work = &work
-					found, next, err := s.Search(room("r"), f, before)
+					found, next, err := s.search(room("r"), f, before)
 					if err != nil {
 						b.Fatal(err)
 					}

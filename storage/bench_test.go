@@ -115,7 +115,7 @@ func BenchmarkEntriesPage(b *testing.B) {
 			s := benchStore(b, benchEntries, tail)
 			for i := range b.N {
 				from := uint64(i*7919)%(benchEntries-50) + 1
-				es, err := s.Entries(room("r"), from, from+49, 50, 1<<20)
+				es, err := s.View(room("r")).Page(from, from+49, 50, 1<<20)
 				if err != nil || len(es) != 50 {
 					b.Fatalf("%d entries, %v", len(es), err)
 				}

@@ -80,7 +80,7 @@ func TestLostTablesAreDetected(t *testing.T) {
 		defer func() { _ = s.Close() }()
 		for _, room := range []string{"r", "q"} {
 			k := RoomKey{NS: "chat", Room: room}
-			page, err := s.Entries(k, 0, 10_000, 10_000, 1<<30)
+			page, err := s.View(k).Page(0, 10_000, 10_000, 1<<30)
 			if err != nil || len(page) != said {
 				t.Errorf("%s at %d of %d: %d entries of %d, %v", what, at, len(whole), len(page), said, err)
 			}

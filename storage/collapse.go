@@ -100,8 +100,8 @@ func (s *Store) Newest(k RoomKey, user, name string) (uint64, error) {
 	return decodeCollapse(b)
 }
 
-// Collapsed reports whether a newer message with the same collapse_key replaces the entry for offline clients.
-func (s *Store) Collapsed(k RoomKey, e *Entry) (bool, error) {
+// isReplaced reports whether a newer message with the same collapse_key replaces the entry for offline clients.
+func (s *Store) isReplaced(k RoomKey, e *Entry) (bool, error) {
 	if e.Collapse == "" {
 		return false, nil
 	}

@@ -30,12 +30,12 @@ func TestCollapse(t *testing.T) {
 	if l.newest("k") != 5 || l.newest("other") != 4 || l.newest("none") != 0 {
 		t.Errorf("newest %d and %d", l.newest("k"), l.newest("other"))
 	}
-	es, err := l.s.Entries(room("r"), 1, 9, 9, 1<<20)
+	es, err := l.s.View(room("r")).Page(1, 9, 9, 1<<20)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, e := range es {
-		gone, err := l.s.Collapsed(room("r"), e)
+		gone, err := l.s.isReplaced(room("r"), e)
 		if err != nil || gone != (e.Seq < 3) {
 			t.Errorf("entry %d: %v, %v", e.Seq, gone, err)
 		}
@@ -82,12 +82,12 @@ func TestCollapsedMessageStaysReplaced(t *testing.T) {
 					}
 				}
 			}
-			es, err := l.s.Entries(room("r"), 1, 9, 9, 1<<20)
+			es, err := l.s.View(room("r")).Page(1, 9, 9, 1<<20)
 			if err != nil || len(es) != 8 {
 				t.Fatal(len(es), err)
 			}
 			for _, e := range es {
-				gone, err := l.s.Collapsed(room("r"), e)
+				gone, err := l.s.isReplaced(room("r"), e)
 				if want := e.Seq == 2 || e.Seq == 3 || e.Seq == 4; err != nil || gone != want {
 					t.Errorf("entry %d: %v, %v", e.Seq, gone, err)
 				}

@@ -168,7 +168,7 @@ func TestBlock(t *testing.T) {
 				taken.Type, taken.Target, taken.Reason, taken.Device, taken.Collapse = TypeDelete, 1, "listen", "listen", "listen"
 				taken.Tail = []byte(`,"target":1,"cid":"listen","meta":{"x":"listen"},"data":{"text":"listen"}`)
 				seq := l.done(taken).Seq
-				es, err := l.s.Entries(room("dm~ann~bob"), seq, seq, 1, 1)
+				es, err := l.s.View(room("dm~ann~bob")).Page(seq, seq, 1, 1)
 				if err != nil || len(es) != 1 {
 					t.Fatalf("%v, %v", es, err)
 				}

@@ -31,7 +31,7 @@ type record struct {
 func records() map[string]record {
 	r := room("r")
 	session := func(l *testLog) error { _, err := l.s.Session(phone); return err }
-	entries := func(l *testLog) error { _, err := l.s.Entries(r, 1, 9, 9, 1<<20); return err }
+	entries := func(l *testLog) error { _, err := l.s.View(r).Page(1, 9, 9, 1<<20); return err }
 	return map[string]record{
 		"settings":             {key(prefixRoom, "chat", "r"), func(l *testLog) error { _, err := l.s.Room(r); return err }},
 		"settings, for Apply":  {key(prefixRoom, "chat", "r"), applies(say("r", "ann", "x"))},
@@ -39,7 +39,7 @@ func records() map[string]record {
 		"head":                 {key(prefixHead, "chat", "r"), func(l *testLog) error { _, err := l.s.Room(r); return err }},
 		"head, for Apply":      {key(prefixHead, "chat", "r"), applies(say("r", "ann", "x"))},
 		"entry":                {entryKey(r, 2), entries},
-		"entry, from the end":  {entryKey(r, 2), func(l *testLog) error { _, err := l.s.EntriesBefore(r, 3, 1, 0); return err }},
+		"entry, from the end":  {entryKey(r, 2), func(l *testLog) error { _, err := l.s.View(r).PageBefore(3, 1, 0); return err }},
 		"entry, by pos":        {entryKey(r, 2), func(l *testLog) error { _, err := l.s.SeqAfter(r, 1); return err }},
 		"entry, for Apply":     {entryKey(r, 2), applies(&command.Trim{Room: r, Upto: 2, MaxCount: 1})},
 		"member":               {memberKey(r, "ann"), func(l *testLog) error { _, err := l.s.Member(r, "ann"); return err }},

@@ -62,7 +62,7 @@ func TestImportKeepsItsNumbersBelowTheFloor(t *testing.T) {
 	results := l.as("a", &command.Import{Room: room("old"), By: eraAdmin, From: 1, Lines: []command.ImportLine{
 		{Room: &command.ImportRoom{Kind: command.Public}}, {Entry: entry}, {End: true},
 	}}, say("old", "ann", "new"))
-	entries, err := l.s.EntriesBefore(room("old"), maxImported, 9, 1<<20)
+	entries, err := l.s.View(room("old")).PageBefore(maxImported, 9, 1<<20)
 	if err != nil || len(entries) < 2 || entries[0].Seq != 7 || entries[1].Seq != l.s.current().Floor+1 {
 		t.Fatalf("%+v gives %+v, %v", results, entries, err)
 	}

@@ -91,7 +91,7 @@ func TestNewEra(t *testing.T) {
 	l.done(say("gone", "olga", "x"))
 	l.done(&command.RoomDelete{Room: room("gone"), By: from("olga")})
 	l.done(&command.RoomCreate{Room: room("empty"), By: from("olga"), Kind: command.Public})
-	before, err := l.s.Entries(room("r"), 1, 99, 99, 1<<20)
+	before, err := l.s.View(room("r")).Page(1, 99, 99, 1<<20)
 	if err != nil || len(before) != 3 {
 		t.Fatal(before, err)
 	}
@@ -116,7 +116,7 @@ func TestNewEra(t *testing.T) {
 	}
 	var seqs []uint64
 	for next := uint64(1); next <= r.Head.Seq; {
-		es, err := l.s.Entries(room("r"), next, r.Head.Seq, 99, 1<<20)
+		es, err := l.s.View(room("r")).Page(next, r.Head.Seq, 99, 1<<20)
 		if err != nil || len(es) == 0 {
 			t.Fatal(es, err)
 		}
@@ -131,7 +131,7 @@ func TestNewEra(t *testing.T) {
 	if !slices.Equal(seqs, want) {
 		t.Fatalf("%v, want %v", seqs, want)
 	}
-	es, err := l.s.EntriesBefore(room("r"), first+1, 2, 1<<20)
+	es, err := l.s.View(room("r")).PageBefore(first+1, 2, 1<<20)
 	if err != nil || len(es) != 2 || es[0].Seq != 3 || !strings.Contains(string(es[1].JSON), `"data":{"event":"restored","from":4,"to":1000003}`) {
 		t.Fatalf("%v %v", es, err)
 	}

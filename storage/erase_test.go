@@ -34,7 +34,7 @@ func TestDelete(t *testing.T) {
 		}
 		want := fmt.Sprintf(`{"room":"r","seq":2,"n":2,"ts":%d,"type":"text","from":{"user":"ann"},"data":{},"deleted":true}`, l.now)
 		for _, from := range []string{"memory", "disk"} {
-			es, err := l.s.Entries(room("r"), 1, 10, 10, 1<<20)
+			es, err := l.s.View(room("r")).Page(1, 10, 10, 1<<20)
 			if err != nil || string(es[1].JSON) != want || !strings.Contains(string(es[0].JSON), "hello") {
 				t.Fatalf("%s: %v, %s", from, err, es[1].JSON)
 			}

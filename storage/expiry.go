@@ -2,7 +2,6 @@ package storage
 
 import (
 	"fmt"
-	"strconv"
 
 	"github.com/cockroachdb/pebble/v2"
 
@@ -11,8 +10,8 @@ import (
 	"github.com/madang-chat/madang/storage/since"
 )
 
-// A message with a ttl ends in two steps. From its expiry on, readers leave it out with its edits and reactions: they ask
-// HasExpired. Later the leader proposes ExpireMessages, which removes what a deletion removes.
+// A message with a ttl ends in two steps. From its expiry on, readers leave it out with its edits and reactions: see
+// View. Later the leader proposes ExpireMessages, which removes what a deletion removes.
 
 // changesMessage reports whether entries of a type add content to an earlier message.
 func changesMessage(typ string) bool { return typ == TypeEdit || typ == TypeReaction }
@@ -25,53 +24,6 @@ func (t *tx) inheritedExpiry(d *draft, typ string, target uint64) int64 {
 		}
 	}
 	return 0
-}
-
-// EntryReader reads the entries of rooms; *Store implements it.
-type EntryReader interface {
-	EntriesAsSent(k RoomKey, from, to uint64, limit, maxBytes int) ([]*Entry, error)
-}
-
-// ExpiryOf returns the log time at which an entry expires, 0 = never. Edits and reactions from before level 3 do not store
-// their expiry, so it reads their message.
-func ExpiryOf(r EntryReader, k RoomKey, e *Entry) int64 {
-	if e.Expiry == 0 && changesMessage(e.Type) {
-		return messageExpiry(r, k, e.target())
-	}
-	return e.Expiry
-}
-
-// messageExpiry returns the expiry of the message with a seq. It is 0 for a message that retention has removed, and if the
-// store cannot be read.
-func messageExpiry(r EntryReader, k RoomKey, seq uint64) int64 {
-	if es, err := r.EntriesAsSent(k, seq, seq, 1, 1); err == nil && len(es) == 1 {
-		return es[0].Expiry
-	}
-	return 0
-}
-
-// HasExpired reports whether an entry has expired at a log time.
-func HasExpired(r EntryReader, k RoomKey, e *Entry, now int64) bool {
-	at := ExpiryOf(r, k, e)
-	return at != 0 && at <= now
-}
-
-// MessageHasExpired is HasExpired for the message with a seq.
-func MessageHasExpired(r EntryReader, k RoomKey, seq uint64, now int64) bool {
-	at := messageExpiry(r, k, seq)
-	return at != 0 && at <= now
-}
-
-// StubIfExpired returns the entry, or its stub if it has expired. It is for readers that must not leave an entry out. The stub
-// of a message keeps the ttl, so that it has also expired after an import.
-func StubIfExpired(r EntryReader, k RoomKey, e *Entry, now int64) *Entry {
-	switch {
-	case !HasExpired(r, k, e, now):
-		return e
-	case changesMessage(e.Type):
-		return e.stub(k, changeStubTail(e.Type, e.target()))
-	}
-	return e.stub(k, append(strconv.AppendInt([]byte(`,"ttl":`), (e.Expiry-e.TS)/1000, 10), stubTail(e.Collapse)...))
 }
 
 func (t *tx) expireMessages(c *command.ExpireMessages) command.Result {

@@ -236,7 +236,7 @@ func TestFeedItemsWaitForTheirEntries(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := l.told(next); got != nil {
-		entries, _ := l.s.Entries(room("r"), 2, 2, 1, 1)
+		entries, _ := l.s.View(room("r")).Page(2, 2, 1, 1)
 		t.Errorf("the feed has %q while %d new entries can be read", got, len(entries))
 	}
 	tx.publish()

@@ -96,7 +96,7 @@ func TestFolds(t *testing.T) {
 			t.Errorf("react to what is deleted: %+v", r)
 		}
 	}
-	es, err := l.s.Entries(room("r"), 1, 1<<60, 100, 1<<20)
+	es, err := l.s.View(room("r")).Page(1, 1<<60, 100, 1<<20)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,8 +1,6 @@
 package storage
 
 import (
-	"slices"
-
 	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/kv"
 	"github.com/madang-chat/madang/storage/since"
@@ -135,11 +133,6 @@ func (r *Room) Start(seq uint64) uint64 {
 
 // IsTrimmed reports whether retention has removed entries since the room was created.
 func (r *Room) IsTrimmed() bool { return r.Head.GonePos > r.MadePos }
-
-// VisiblePins returns the pinned messages from VisibleFrom on. The result is a copy, and not nil.
-func (r *Room) VisiblePins() []uint64 {
-	return slices.DeleteFunc(append([]uint64{}, r.Pinned...), func(seq uint64) bool { return seq < r.VisibleFrom })
-}
 
 // ChangesBefore reports whether the entry is an edit of a message before seq, or a reaction to one.
 func (e *Entry) ChangesBefore(seq uint64) bool {

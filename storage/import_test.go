@@ -53,7 +53,7 @@ func TestImport(t *testing.T) {
 	if err != nil || len(f.Edits) != 1 || f.Replies != 1 || len(f.Reactions) != 1 {
 		t.Errorf("%+v, %v", f, err)
 	}
-	es, err := l.s.Entries(room("old"), 6, 6, 1, 1)
+	es, err := l.s.View(room("old")).Page(6, 6, 1, 1)
 	if err != nil || len(es) != 1 || es[0].Erased == 0 {
 		t.Errorf("%+v, %v", es, err)
 	}

@@ -28,7 +28,7 @@ func (l *testLog) carry() {
 // inbox returns the type and the data of each entry in a user's inbox, separated by a space.
 func (l *testLog) inbox(user string) (out []string) {
 	l.t.Helper()
-	es, err := l.s.Entries(command.InboxLog("chat", user), 0, 1<<60, 1<<20, 1<<30)
+	es, err := l.s.View(command.InboxLog("chat", user)).Page(0, 1<<60, 1<<20, 1<<30)
 	if err != nil {
 		l.t.Fatalf("inbox of %s: %v", user, err)
 	}
@@ -297,7 +297,7 @@ func TestBroadcasts(t *testing.T) {
 	if r := l.done(c); r.Seq != 2 || r.Created {
 		t.Errorf("second: %+v", r)
 	}
-	es, err := l.s.Entries(c.Room, 1, 1, 1, 1)
+	es, err := l.s.View(c.Room).Page(1, 1, 1, 1)
 	if want := `{"seq":1,"n":1,"ts":1000000,"type":"notice","from":{"user":"root"},"data":{"text":"hear"}}`; err != nil || string(es[0].JSON) != want {
 		t.Errorf("%s, %v", es[0].JSON, err)
 	}

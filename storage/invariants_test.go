@@ -148,7 +148,7 @@ func checkRoom(t fataler, s *Store, r *Room, entries []*Entry) {
 		if want := min(2, h.Seq+1-from); err != nil || uint64(len(got)) != want || got[0].Seq != from {
 			t.Fatalf("entries from %d: %d, %v", from, len(got), err)
 		}
-		got, err = s.EntriesBeforeAsSent(r.Key, from+1, 3, 1<<20)
+		got, err = s.entriesBefore(r.Key, from+1, 3, 1<<20)
 		if want := min(3, from+1-h.First); err != nil || uint64(len(got)) != want || got[len(got)-1].Seq != from {
 			t.Fatalf("entries before %d: %d, %v, want %d", from+1, len(got), err, want)
 		}

@@ -49,7 +49,7 @@ func atLevels(t *testing.T, f func(l *testLog, level int)) {
 
 func (l *testLog) allEntries(k RoomKey) []*Entry {
 	l.t.Helper()
-	es, err := l.s.Entries(k, 1, 1<<20, 1<<20, 1<<30)
+	es, err := l.s.View(k).Page(1, 1<<20, 1<<20, 1<<30)
 	if err != nil {
 		l.t.Fatalf("entries: %v", err)
 	}
@@ -81,17 +81,22 @@ func TestChangesExpireWithTheirMessage(t *testing.T) {
 	r := room("r")
 	atLevels(t, func(l *testLog, level int) {
 		l.as("a", withTTL(say("r", "ann", "x"), 5), changeOf(r, "ann", TypeEdit, 1, "x"), changeOf(r, "bob", TypeReaction, 1, "x"))
+		before, after := View{store: l.s, room: r, now: l.now + 4999}, View{store: l.s, room: r, now: l.now + 5000}
+		isGone := func(v View, e *Entry) bool {
+			got, err := v.Get(e.Seq)
+			return got == nil && err == nil
+		}
 		for _, e := range l.allEntries(r) {
-			if HasExpired(l.s, r, e, l.now+4999) || !HasExpired(l.s, r, e, l.now+5000) {
+			if isGone(before, e) || !isGone(after, e) {
 				t.Errorf("level %d: %s does not expire after 5 s", level, e.JSON)
 			}
-			if stub := StubIfExpired(l.s, r, e, l.now+5000).JSON; strings.Contains(string(stub), `"x"`) {
-				t.Errorf("level %d: the stub is %s", level, stub)
+			if stub, _ := after.Record().Stored(e.Seq); strings.Contains(string(stub.JSON), `"x"`) {
+				t.Errorf("level %d: the stub is %s", level, stub.JSON)
 			}
 		}
 		l.done(&command.Trim{Room: r, Upto: 1, MaxCount: 1})
 		for _, e := range l.allEntries(r) {
-			if got := HasExpired(l.s, r, e, l.now+5000); got != (level == 3) {
+			if got := isGone(after, e); got != (level == 3) {
 				t.Errorf("level %d: without its message, %s has expired: %v", level, e.JSON, got)
 			}
 		}

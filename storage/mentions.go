@@ -242,8 +242,8 @@ func (s *Store) isMentionUnread(k RoomKey, user string, seq uint64) (bool, error
 	if err != nil || !isMember || m.Read >= seq && !m.IsMentionedBy(seq, s.Now()) {
 		return false, err
 	}
-	e, err := s.storedEntry(k, seq)
-	if e == nil || err != nil || e.Erased > 0 || e.Expiry != 0 && e.Expiry <= s.Now() {
+	e, err := s.View(k).Unedited().Stored(seq)
+	if e == nil || e.Erased > 0 {
 		return false, err
 	}
 	if m.hasMention(seq) {
@@ -253,9 +253,6 @@ func (s *Store) isMentionUnread(k RoomKey, user string, seq uint64) (bool, error
 		if marks, err := s.ThreadMarks(k, user); err != nil || marks.ReadIn(thread) >= seq {
 			return false, err
 		}
-	}
-	if isReplaced, err := s.Collapsed(k, e); isReplaced || err != nil {
-		return false, err
 	}
 	users, err := s.CurrentMentions(k, e)
 	return slices.Contains(users, user), err

@@ -299,5 +299,5 @@ func (s *Store) sectionBefore(k RoomKey, section, before uint64, user string) ([
 			return nil, err
 		}
 	}
-	return s.EntriesBeforeAsSent(k, before, int(min(before-section*sectionSeqs, sectionSeqs)), pageReadBytes)
+	return s.entriesBefore(k, before, int(min(before-section*sectionSeqs, sectionSeqs)), pageReadBytes)
 }

@@ -18,8 +18,9 @@ func (s *Store) NewestAt(r *Room, pos uint64) (ts int64, err error) {
 	if err != nil {
 		return 0, err
 	}
+	const chunk = 16
 	for looked := 0; looked < lastMessageReads; {
-		es, err := s.EntriesBeforeAsSent(r.Key, before, lastChunk, int(^uint(0)>>1))
+		es, err := s.entriesBefore(r.Key, before, chunk, int(^uint(0)>>1))
 		if err != nil {
 			return 0, err
 		}

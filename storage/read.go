@@ -17,8 +17,7 @@ import (
 	"github.com/madang-chat/madang/storage/kv"
 )
 
-// EntriesAsSent is Entries with the text that edits and collapse keys have superseded. Users must not get that text,
-// except in the exports of its author and of admins.
+// EntriesAsSent is View.Page with the stored bytes, also of expired messages. It is for the jobs of package leader.
 func (s *Store) EntriesAsSent(k RoomKey, from, to uint64, limit, maxBytes int) ([]*Entry, error) {
 	es, _, err := s.entries(k, from, to, limit, maxBytes)
 	return es, err
@@ -59,10 +58,10 @@ func (s *Store) entries(k RoomKey, from, to uint64, limit, maxBytes int) (out []
 	return out, anyEdited, err
 }
 
-// EntriesBeforeAsSent returns the newest entries below before, in ascending order. It returns at most limit entries and
+// entriesBefore returns the newest entries below before, in ascending order. It returns at most limit entries and
 // at most maxBytes of JSON, but always the newest entry. Its cost does not depend on the age of the entries. As with
 // EntriesAsSent, the result includes superseded text.
-func (s *Store) EntriesBeforeAsSent(k RoomKey, before uint64, limit, maxBytes int) ([]*Entry, error) {
+func (s *Store) entriesBefore(k RoomKey, before uint64, limit, maxBytes int) ([]*Entry, error) {
 	r, err := s.Room(k)
 	if err != nil || r == nil || limit <= 0 {
 		return nil, err
@@ -178,11 +177,9 @@ func (s *Store) SeqSince(k RoomKey, h *Head, ts int64) (uint64, error) {
 			return true
 		}
 		seq := h.At(uint64(i))
-		var es []*Entry
-		if es, err = s.EntriesAsSent(k, seq, seq, 1, 1); err != nil || len(es) == 0 {
-			return false // trimmed meanwhile, so it is older
-		}
-		return es[0].TS >= ts
+		var e *Entry
+		e, err = s.storedEntry(k, seq)
+		return e != nil && e.TS >= ts // An entry that was trimmed meanwhile is older.
 	})
 	if uint64(i) >= h.Kept() {
 		return h.Seq + 1, err
@@ -362,11 +359,8 @@ func (s *Store) Digest(k RoomKey) (Digest, error) {
 	return d, err
 }
 
-// LastMessage reads at most lastMessageReads entries, first the newest and then lastChunk at a time.
-const (
-	lastMessageReads = 256
-	lastChunk        = 16
-)
+// lastMessageReads is how many entries are read at most to find the newest message.
+const lastMessageReads = 256
 
 // LastMessage returns the newest message of the room that is not silent, deleted, replaced or expired, and its newest
 // edit. It returns nil if the newest 256 entries contain no such message.
@@ -375,30 +369,21 @@ func (s *Store) LastMessage(k RoomKey) (last, edit *Entry, err error) {
 	if err != nil || r == nil || r.Head.N == r.Head.GoneN {
 		return nil, nil, err
 	}
-	now := s.Now()
-	for before, looked, chunk := r.Head.Seq+1, 0, 1; looked < lastMessageReads; chunk = min(4*chunk, lastChunk, lastMessageReads-looked) {
-		es, err := s.EntriesBeforeAsSent(k, before, chunk, int(^uint(0)>>1))
-		if err != nil || len(es) == 0 {
+	v := s.View(k).Unedited()
+	if newest := v.Message(r.Head.Seq); newest != nil && newest.HasPreview() { // An edit would be a later entry.
+		return newest, nil, nil
+	}
+	for e, err := range v.Backward(r.Head.Seq+1, lastMessageReads) {
+		if err != nil {
 			return nil, nil, err
 		}
-		for _, e := range slices.Backward(es) {
-			if e.HasPreview() && (e.Expiry == 0 || e.Expiry > now) {
-				if e.Seq == r.Head.Seq { // an edit would be a later entry
-					return e, nil, nil
-				}
-				if isReplaced, err := s.Collapsed(k, e); err != nil {
-					return nil, nil, err
-				} else if isReplaced { // by a message that was deleted or has expired
-					continue
-				}
-				f, err := s.Fold(k, e.Seq)
-				if err == nil {
-					edit, err = s.EditOf(k, &f)
-				}
-				return e, edit, err
+		if e.HasPreview() {
+			f, err := s.Fold(k, e.Seq)
+			if err == nil {
+				edit, err = s.EditOf(k, &f)
 			}
+			return e, edit, err
 		}
-		before, looked = es[0].Seq, looked+len(es)
 	}
 	return nil, nil, nil
 }

@@ -123,7 +123,7 @@ func checkModel(t *rapid.T, s *Store, name string, m *modelRoom) {
 		if limit > 0 {
 			want = page(m.between(from, to), limit, most)
 		}
-		got, err := s.Entries(k, from, to, limit, most)
+		got, err := s.View(k).Page(from, to, limit, most)
 		if err != nil || !sameEntries(got, want) {
 			t.Fatalf("entries %d..%d (%d, %d bytes): %v, %v, want %v", from, to, limit, most, seqs(got), err, seqs(want))
 		}
@@ -137,7 +137,7 @@ func checkModel(t *rapid.T, s *Store, name string, m *modelRoom) {
 			want = page(down, limit, most)
 			slices.Reverse(want)
 		}
-		got, err = s.EntriesBefore(k, to, limit, most)
+		got, err = s.View(k).PageBefore(to, limit, most)
 		if err != nil || !sameEntries(got, want) {
 			t.Fatalf("entries before %d (%d, %d bytes): %v, %v, want %v", to, limit, most, seqs(got), err, seqs(want))
 		}
@@ -164,10 +164,10 @@ func seqs(es []*Entry) (out []uint64) {
 func TestReadsOfEmptyStore(t *testing.T) {
 	l := newTestLog(t)
 	k := room("never")
-	if es, err := l.s.Entries(k, 0, 9, 9, 9); es != nil || err != nil {
+	if es, err := l.s.View(k).Page(0, 9, 9, 9); es != nil || err != nil {
 		t.Errorf("entries %v, %v", es, err)
 	}
-	if es, err := l.s.EntriesBefore(k, 9, 9, 9); es != nil || err != nil {
+	if es, err := l.s.View(k).PageBefore(9, 9, 9); es != nil || err != nil {
 		t.Errorf("entries before %v, %v", es, err)
 	}
 	if _, ok := l.s.Recent(nil, k, 1, 9, 9, 9); ok {

@@ -117,7 +117,7 @@ func TestCheckpointIsCompleteAndDurable(t *testing.T) {
 func everyRead(s *Store) map[string]error {
 	k := room("r")
 	out := map[string]error{}
-	_, out["Entries"] = s.Entries(k, 1, 9, 9, 9)
+	_, out["Entries"] = s.View(k).Page(1, 9, 9, 9)
 	_, out["Member"] = s.Member(k, "ann")
 	_, out["Members"] = s.Members(k, "", 9)
 	_, out["UserRooms"] = s.UserRooms("chat", "ann", "", 9)
@@ -130,7 +130,7 @@ func everyRead(s *Store) map[string]error {
 	_, out["SeqAfter"] = s.SeqAfter(k, 0)
 	_, _, _, out["OldestCID"] = s.OldestCID(k, 0)
 	out["RoomKeys"] = s.RoomKeys(func(RoomKey) bool { return true })
-	_, out["EntriesBefore"] = s.EntriesBefore(k, 9, 9, 9)
+	_, out["EntriesBefore"] = s.View(k).PageBefore(9, 9, 9)
 	out["Sync"] = s.Sync()
 	_, out["Room"] = s.Room(k)
 	return out

@@ -23,7 +23,7 @@ func TestStoredHalvesOfPairsAreRepaired(t *testing.T) {
 	}
 	s := openOn(t, fs)
 	defer func() { _ = s.Close() }()
-	es, err := s.Entries(room("r"), 1, 1, 1, 1)
+	es, err := s.View(room("r")).Page(1, 1, 1, 1)
 	if err != nil || len(es) != 1 || !bytes.HasSuffix(es[0].JSON, []byte(whole+"}")) {
 		t.Errorf("%+v, %v", es, err)
 	}

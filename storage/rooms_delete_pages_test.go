@@ -73,7 +73,7 @@ func TestLargeRoomIsDeletedInPagesFromLevel4(t *testing.T) {
 			t.Errorf("level %d: %d pages, want %d", level, got, pages)
 		}
 		l.carry()
-		notices := noError(l.s.Entries(command.InboxLog("chat", "u9"), 1, 9, 9, 1<<10))
+		notices := noError(l.s.View(command.InboxLog("chat", "u9")).Page(1, 9, 9, 1<<10))
 		if len(notices) != 1 || !bytes.Contains(notices[0].JSON, []byte(`{"room":"all","by":{"user":"root"},"at":1,"event":"deleted"}`)) {
 			t.Errorf("level %d: the member has %d notices, or another one", level, len(notices))
 		}

@@ -141,7 +141,7 @@ func TestRoomDelete(t *testing.T) {
 	if r, err := l.s.Room(room("r")); r != nil || err != nil {
 		t.Fatalf("room %+v, %v", r, err)
 	}
-	if es, err := l.s.Entries(room("r"), 0, 100, 100, 1<<20); len(es) != 0 || err != nil {
+	if es, err := l.s.View(room("r")).Page(0, 100, 100, 1<<20); len(es) != 0 || err != nil {
 		t.Fatalf("%d entries, %v", len(es), err)
 	}
 	if ms, err := l.s.Members(room("r"), "", 10); len(ms) != 0 || err != nil {
@@ -153,7 +153,7 @@ func TestRoomDelete(t *testing.T) {
 	if rs := l.rooms("olga"); len(rs) != 1 || rs[0].Room != "rr" {
 		t.Fatalf("olga's rooms %v", rs)
 	}
-	if es, err := l.s.Entries(room("rr"), 0, 100, 100, 1<<20); len(es) != 1 || err != nil {
+	if es, err := l.s.View(room("rr")).Page(0, 100, 100, 1<<20); len(es) != 1 || err != nil {
 		t.Fatalf("the neighbour has %d entries, %v", len(es), err)
 	}
 	for _, at := range []uint64{0, 2, pos} {
@@ -192,7 +192,7 @@ func TestRecreatedRoomContinuesNumbers(t *testing.T) {
 			if h.Seq != want.Seq || h.N != want.N || h.First != want.First || h.Pos != want.Pos {
 				t.Fatalf("%s, together %v: head %+v, want %+v", name, together, h, want)
 			}
-			es, err := l.s.Entries(room("r"), 0, 100, 100, 1<<20)
+			es, err := l.s.View(room("r")).Page(0, 100, 100, 1<<20)
 			if err != nil || uint64(len(es)) != h.Seq-2 || es[0].Seq != 3 {
 				t.Fatalf("%s, together %v: %d entries, %v", name, together, len(es), err)
 			}
@@ -211,7 +211,7 @@ func checkRoomOf(t *testing.T, s *Store, name string) {
 	if err != nil || r == nil {
 		t.Fatalf("room %v, %v", r, err)
 	}
-	es, err := s.Entries(room(name), 0, 1<<60, 1<<20, 1<<30)
+	es, err := s.View(room(name)).Page(0, 1<<60, 1<<20, 1<<30)
 	if err != nil {
 		t.Fatal(err)
 	}

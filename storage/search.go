@@ -1,8 +1,10 @@
 package storage
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/cockroachdb/pebble/v2"
 
@@ -29,10 +31,21 @@ const workRoom = 4
 // workBytes is the size of a message that costs as much as reading another entry.
 const workBytes = 2 << 10
 
-// Search returns the newest messages of the room before a seq that match, newest first. It uses the newest edit of a
+// Search returns matching messages as they were sent. See Store.search.
+func (v View) Search(f Find, before uint64) (found []*Entry, next uint64, err error) {
+	f.Low = max(f.Low, v.from)
+	found, next, err = v.store.search(v.room, f, before)
+	return slices.DeleteFunc(found, func(e *Entry) bool {
+		end, failed := v.EndOf(e)
+		err = cmp.Or(err, failed)
+		return end.IsReplaced
+	}), next, err
+}
+
+// search returns the newest messages of the room before a seq that match, newest first. It uses the newest edit of a
 // message, and leaves out deleted and expired messages. next is the value of before for the next page; 0 = the whole
 // room has been searched.
-func (s *Store) Search(k RoomKey, f Find, before uint64) (found []*Entry, next uint64, err error) {
+func (s *Store) search(k RoomKey, f Find, before uint64) (found []*Entry, next uint64, err error) {
 	now := s.Now()
 	err = s.snapshot(func(r pebble.Reader) error {
 		x := &finder{Find: f, room: k, r: r, now: now}

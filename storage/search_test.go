@@ -44,7 +44,7 @@ func searchAll(t fataler, s *Store, k RoomKey, f Find, limit, work int) (out []u
 	for before := ^uint64(0); before != 0; {
 		left := work
 		f.Limit, f.Work = limit, &left
-		found, next, err := s.Search(k, f, before)
+		found, next, err := s.search(k, f, before)
 		if err != nil {
 			t.Fatalf("search: %v", err)
 		}
@@ -64,7 +64,7 @@ func wanted(t fataler, s *Store, k RoomKey, f Find) (out []uint64) {
 	t.Helper()
 	var es []*Entry
 	for from := uint64(0); ; from = es[len(es)-1].Seq + 1 { // continues after holes
-		more, err := s.Entries(k, from, 1<<60, 1<<30, 1<<30)
+		more, err := s.View(k).Page(from, 1<<60, 1<<30, 1<<30)
 		if err != nil {
 			t.Fatalf("entries: %v", err)
 		}

@@ -17,31 +17,8 @@ import (
 //
 // Only the first delivery of an entry to connected clients skips this step; see Store.Recent.
 
-// Entries returns the entries from..to of a room in order, up to the next hole, without superseded text. It returns at
-// most limit entries and at most maxBytes of JSON, but always the first entry. Trimmed entries are left out, so the
-// first entry may be later than from. Entries reads from memory if possible.
-func (s *Store) Entries(k RoomKey, from, to uint64, limit, maxBytes int) ([]*Entry, error) {
-	es, lastEdited, err := s.entries(k, from, to, limit, maxBytes)
-	if err != nil {
-		return nil, err
-	}
-	return s.withoutSuperseded(k, es, lastEdited, maxBytes)
-}
-
-// EntriesBefore is EntriesBeforeAsSent without superseded text.
-func (s *Store) EntriesBefore(k RoomKey, before uint64, limit, maxBytes int) ([]*Entry, error) {
-	es, err := s.EntriesBeforeAsSent(k, before, limit, maxBytes)
-	if err != nil {
-		return nil, err
-	}
-	slices.Reverse(es) // maxBytes drops the oldest entries
-	es, err = s.withoutSuperseded(k, es, anyEdited, maxBytes)
-	slices.Reverse(es)
-	return es, err
-}
-
-// RecentEntries is Entries for a caller that must not wait for the disk. ok is false if from is not in memory, or if
-// one of the entries may be superseded.
+// RecentEntries is the members' View.Page for a caller that must not wait for the disk. ok is false if from is not in
+// memory, or if one of the entries may be superseded. The caller asks View.EndOf before it sends an entry.
 func (p Pinned) RecentEntries(dst []*Entry, from, to uint64, limit, maxBytes int) (out []*Entry, ok bool) {
 	out, ok = p.Recent(dst, from, to, limit, maxBytes)
 	lastEdited := p.c.lastEdited.Load()
@@ -105,7 +82,7 @@ func (v *versions) current(e *Entry) (*Entry, error) {
 	isGone := message == nil || message.Erased > 0
 	if !isGone {
 		var err error
-		if isGone, err = v.s.Collapsed(v.room, message); err != nil {
+		if isGone, err = v.s.isReplaced(v.room, message); err != nil {
 			return nil, err
 		}
 	}

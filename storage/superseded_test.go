@@ -49,11 +49,11 @@ func TestEntriesContainTheNewestEdit(t *testing.T) {
 		`,"target":4,"data":{"text":"better"}}`,
 	}
 	for _, place := range []string{"memory", "disk"} {
-		es, err := l.s.Entries(room("r"), 1, 9, 9, 1<<20)
+		es, err := l.s.View(room("r")).Page(1, 9, 9, 1<<20)
 		if got := tailsOf(t, es, err); !slices.Equal(got, want) {
 			t.Errorf("from %s: %q", place, got)
 		}
-		es, err = l.s.EntriesBefore(room("r"), 9, 9, 1<<20)
+		es, err = l.s.View(room("r")).PageBefore(9, 9, 1<<20)
 		if got := tailsOf(t, es, err); !slices.Equal(got, want) {
 			t.Errorf("backwards from %s: %q", place, got)
 		}
@@ -61,7 +61,7 @@ func TestEntriesContainTheNewestEdit(t *testing.T) {
 	}
 
 	l.done(&command.Trim{Room: room("r"), Upto: 1, MaxCount: 5})
-	es, err := l.s.Entries(room("r"), 2, 3, 9, 1<<20)
+	es, err := l.s.View(room("r")).Page(2, 3, 9, 1<<20)
 	stub := `,"target":1,"data":{},"deleted":true}`
 	if got := tailsOf(t, es, err); !slices.Equal(got, []string{stub, stub}) {
 		t.Errorf("the edits of a trimmed message: %q", got)
@@ -75,10 +75,10 @@ func TestLargeEditKeepsThePageWithinItsBytes(t *testing.T) {
 		l.done(withTail(TypeEdit, 1, `,"data":"short"`))
 	}
 	l.done(withTail(TypeEdit, 1, `,"data":"`+strings.Repeat("x", 1000)+`"`))
-	if es, err := l.s.Entries(room("r"), 1, 6, 9, 2500); err != nil || len(es) != 2 || es[0].Seq != 1 {
+	if es, err := l.s.View(room("r")).Page(1, 6, 9, 2500); err != nil || len(es) != 2 || es[0].Seq != 1 {
 		t.Errorf("%d entries, %v", len(es), err)
 	}
-	if es, err := l.s.EntriesBefore(room("r"), 7, 9, 2500); err != nil || len(es) != 2 || es[1].Seq != 6 {
+	if es, err := l.s.View(room("r")).PageBefore(7, 9, 2500); err != nil || len(es) != 2 || es[1].Seq != 6 {
 		t.Errorf("%d entries backwards, %v", len(es), err)
 	}
 }

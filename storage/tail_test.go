@@ -85,7 +85,7 @@ func TestOldEntriesLeaveTail(t *testing.T) {
 	if l.done(say("busy", "ann", "x")); inMemory("quiet") || !inMemory("busy") || l.s.TailBytes() != held(l.s) {
 		t.Fatalf("in memory: old %t, new %t; %d bytes are counted, %d held", inMemory("quiet"), inMemory("busy"), l.s.TailBytes(), held(l.s))
 	}
-	if es, err := l.s.Entries(room("quiet"), 1, 1, 1, 1); err != nil || len(es) != 1 {
+	if es, err := l.s.View(room("quiet")).Page(1, 1, 1, 1); err != nil || len(es) != 1 {
 		t.Fatalf("%d entries on the disk, %v", len(es), err)
 	}
 
@@ -132,7 +132,7 @@ func TestEntryLargerThanTail(t *testing.T) {
 	if s.TailBytes() != 0 {
 		t.Fatalf("%d bytes", s.TailBytes())
 	}
-	if es, err := s.Entries(room("r"), 1, 1, 1, 0); err != nil || len(es) != 1 || len(es[0].JSON) < 1000 {
+	if es, err := s.View(room("r")).Page(1, 1, 1, 0); err != nil || len(es) != 1 || len(es[0].JSON) < 1000 {
 		t.Fatalf("%d entries, %v", len(es), err)
 	}
 }

@@ -166,7 +166,7 @@ func TestUnreadMatchesTheLog(t *testing.T) {
 				cmds = append(cmds, draw())
 			}
 			l.as("a", cmds...)
-			es, err := s.Entries(room("r"), 0, 1<<60, 1<<20, 1<<30)
+			es, err := s.View(room("r")).Page(0, 1<<60, 1<<20, 1<<30)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -174,7 +174,7 @@ func TestUnreadMatchesTheLog(t *testing.T) {
 				read, unread := l.unread(user)
 				want := uint64(0)
 				for _, e := range es {
-					replaced, err := s.Collapsed(room("r"), e)
+					replaced, err := s.isReplaced(room("r"), e)
 					if err != nil {
 						t.Fatal(err)
 					}

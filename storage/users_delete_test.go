@@ -59,7 +59,7 @@ func TestDeletion(t *testing.T) {
 			}
 			check := func() {
 				t.Helper()
-				entries, err := l.s.Entries(room("r"), 1, 8, 99, 1<<20)
+				entries, err := l.s.View(room("r")).Page(1, 8, 99, 1<<20)
 				if err != nil || len(entries) != 8 {
 					t.Fatalf("%d, %v", len(entries), err)
 				}
@@ -146,7 +146,7 @@ func TestDeletedUserLeavesContacts(t *testing.T) {
 		}
 		l.done(page)
 		l.done(page)
-		all, err := l.s.Entries(k, 1, r.Head.Seq, 99, 1<<20)
+		all, err := l.s.View(k).Page(1, r.Head.Seq, 99, 1<<20)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -114,7 +114,7 @@ func drawOfUser(t *rapid.T, room string, by command.Actor) command.Command {
 // newest returns the delivered form of a room's newest entry.
 func newest(t *testing.T, l *testLog, r string) string {
 	t.Helper()
-	all, err := l.s.EntriesBefore(room(r), 1<<60, 1, 1<<20)
+	all, err := l.s.View(room(r)).PageBefore(1<<60, 1, 1<<20)
 	if err != nil || len(all) != 1 {
 		t.Fatalf("%d entries, %v", len(all), err)
 	}

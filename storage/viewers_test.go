@@ -35,7 +35,7 @@ func (l *testLog) outcomeOf(c command.Command) command.Outcome { return l.as("a"
 
 func (l *testLog) logText() string {
 	var all strings.Builder
-	for _, e := range noError(l.s.Entries(room("r"), 1, 1<<40, 1<<20, 1<<30)) {
+	for _, e := range noError(l.s.View(room("r")).Page(1, 1<<40, 1<<20, 1<<30)) {
 		all.Write(e.JSON)
 	}
 	return all.String()
@@ -237,7 +237,7 @@ func TestClearPublishesEachDeletionOnce(t *testing.T) {
 		l.done(pages[0])
 		l.done(pages[0]) // A new leader can repeat a page.
 	}
-	deletions := noError(l.s.Entries(room("r"), head+1, 1<<40, 1<<20, 1<<30))
+	deletions := noError(l.s.View(room("r")).Page(head+1, 1<<40, 1<<20, 1<<30))
 	if len(deletions) != messages {
 		t.Fatalf("%d entries follow the clear, want %d", len(deletions), messages)
 	}

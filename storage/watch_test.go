@@ -149,7 +149,7 @@ func TestTakeAfterPosIsComplete(t *testing.T) {
 		}
 		for ; checked < pos; checked++ {
 			name := fmt.Sprint("r", checked+1)
-			es, err := l.s.Entries(room(name), 1, 1, 1, 0)
+			es, err := l.s.View(room(name)).Page(1, 1, 1, 0)
 			if !told[name] || err != nil || len(es) != 1 || es[0].Pos != checked+1 {
 				t.Fatalf("pos is %d: room %s was told of: %v; it holds %d entries, %v", pos, name, told[name], len(es), err)
 			}

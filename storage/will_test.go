@@ -22,7 +22,7 @@ func withWill(t *testing.T, delay uint32) *testLog {
 // wills returns the number of published wills, and checks their sender.
 func (l *testLog) wills() int {
 	l.t.Helper()
-	es, err := l.s.Entries(room("r"), 2, 99, 99, 1<<20)
+	es, err := l.s.View(room("r")).Page(2, 99, 99, 1<<20)
 	if err != nil {
 		l.t.Fatalf("entries: %v", err)
 	}

@@ -47,7 +47,7 @@ func benchmarkDelivery(b *testing.B, live bool, version, qos byte, count int, fu
 	for range count {
 		r.say(b, "hello there, this is a line of chat as people write it to each other")
 	}
-	entries, err := r.store.Entries(room0, 1, uint64(count), count, 1<<20)
+	entries, err := r.store.View(room0).Page(1, uint64(count), count, 1<<20)
 	if err != nil || len(entries) != count {
 		b.Fatal(len(entries), err)
 	}

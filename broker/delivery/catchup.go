@@ -120,12 +120,12 @@ func (w *worker) catchUp(cur *cursor) {
 // fetch reads a page from the disk. The cursor continues when the page is there.
 func (w *worker) fetch(cur *cursor, head uint64) {
 	cur.fetching = true
-	k, from := cur.room.key, cur.next
+	k, from, view := cur.room.key, cur.next, w.p.cfg.Store.View(cur.room.key)
 	w.p.readFor(cur.client.user(), func() {
-		page, err := w.p.cfg.Store.Entries(k, from, head, pageEntries, pageBytes)
-		ends := map[uint64]entryEnd{}
+		page, err := view.Page(from, head, pageEntries, pageBytes)
+		ends := map[uint64]storage.End{}
 		for _, e := range page {
-			if end := w.p.endOf(k, e); end != (entryEnd{}) {
+			if end := w.p.endOf(view, e); end != (storage.End{}) {
 				ends[e.Seq] = end
 			}
 		}
@@ -149,19 +149,13 @@ func (w *worker) fetch(cur *cursor, head uint64) {
 	})
 }
 
-// entryEnd says when an entry is no longer sent to a client that is behind.
-type entryEnd struct {
-	expiry    int64 // log time, 0 = never
-	collapsed bool  // a newer entry had its collapse_key when the page was read
-}
-
-// endOf returns the end of an entry. It reads the store for entries with a collapse_key, and for edits and reactions.
-func (p *Pool) endOf(k storage.RoomKey, e *storage.Entry) entryEnd {
-	collapsed, err := p.cfg.Store.Collapsed(k, e)
+// endOf returns when an entry is no longer sent to a client that is behind.
+func (p *Pool) endOf(view storage.View, e *storage.Entry) storage.End {
+	end, err := view.EndOf(e)
 	if err != nil {
-		p.log.Error("read a collapse key", "room", k.Room, "seq", e.Seq, "err", err)
+		p.log.Error("read the end of an entry", "seq", e.Seq, "err", err)
 	}
-	return entryEnd{storage.ExpiryOf(p.cfg.Store, k, e), collapsed}
+	return end
 }
 
 // skipEnded counts an entry that a cursor that is behind leaves out. It returns false if the entry is to be sent.
@@ -169,12 +163,12 @@ func (w *worker) skipEnded(cur *cursor, e *storage.Entry) bool {
 	d := cur.change()
 	end := d.ends[e.Seq]
 	if d.ends == nil {
-		end = w.p.endOf(cur.room.key, e)
+		end = w.p.endOf(w.p.cfg.Store.View(cur.room.key), e)
 	}
 	switch {
-	case end.expiry != 0 && end.expiry <= w.p.cfg.Store.Now():
+	case end.HasExpired(w.p.cfg.Store.Now()):
 		d.expired++
-	case end.collapsed:
+	case end.IsReplaced:
 		d.collapsed++
 	default:
 		return false

@@ -50,16 +50,16 @@ type cursor struct {
 // cursorDetail is the part of a cursor that is zero while it is live.
 type cursorDetail struct {
 	page         []*storage.Entry
-	ends         map[uint64]entryEnd // by seq, for a page from the disk; nil = the page is from memory
-	from         uint64              // first seq that the next me/sync reports
-	replayTo     uint64              // a replay asked for entries up to here: they do not count as lag
-	since        int64               // coarse ms when it fell behind
-	expired      uint64              // expired entries that were skipped
-	collapsed    uint64              // entries skipped because a newer one has their collapse_key
-	leftOut      uint64              // first entry that was too large for the client and is not reported as a gap yet, 0 = none
-	repeats      uint64              // number of next deliveries that an earlier connection may have been sent
-	accessLostAt uint64              // next when access ended; later entries are skipped and reported as a gap
-	lagSeq       uint64              // the lag that the store has, 0 = not known
+	ends         map[uint64]storage.End // by seq, for a page from the disk; nil = the page is from memory
+	from         uint64                 // first seq that the next me/sync reports
+	replayTo     uint64                 // a replay asked for entries up to here: they do not count as lag
+	since        int64                  // coarse ms when it fell behind
+	expired      uint64                 // expired entries that were skipped
+	collapsed    uint64                 // entries skipped because a newer one has their collapse_key
+	leftOut      uint64                 // first entry that was too large for the client and is not reported as a gap yet, 0 = none
+	repeats      uint64                 // number of next deliveries that an earlier connection may have been sent
+	accessLostAt uint64                 // next when access ended; later entries are skipped and reported as a gap
+	lagSeq       uint64                 // the lag that the store has, 0 = not known
 
 	gaps   []sentGap           // oldest first
 	states map[string]struct{} // state keys to be sent

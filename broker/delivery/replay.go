@@ -1,8 +1,6 @@
 package delivery
 
 import (
-	"slices"
-
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
@@ -43,31 +41,15 @@ func (p *Pool) ReplayStart(k storage.RoomKey, r topic.Replay, s *Subscription) (
 // lastDelivered returns the seq from which a replay delivers n entries. Expired and replaced entries do not count: a
 // replay leaves them out, and a client that waits for n messages would wait for ever.
 func (p *Pool) lastDelivered(k storage.RoomKey, h *storage.Head, n int, s *Subscription) (uint64, error) {
-	start, wanted, now := h.Seq+1, n, p.cfg.Store.Now()
-	for looked := 0; n > 0 && looked < lastLookedAt; {
-		from, last := h.Run(start-1, uint64(min(n, pageEntries)))
-		if from > last {
-			break
+	start, wanted := h.Seq+1, n
+	for e, err := range p.cfg.Store.View(k).Backward(start, lastLookedAt) {
+		if err != nil || n == 0 {
+			return start, err
 		}
-		page, err := p.cfg.Store.Entries(k, from, last, pageEntries, maxJSONBytes)
-		if err != nil {
-			return 0, err
+		start = e.Seq
+		if s == nil || s.acceptsType(k, e.Type) {
+			n--
 		}
-		for _, e := range slices.Backward(page) {
-			if s != nil && !s.acceptsType(k, e.Type) || storage.HasExpired(p.cfg.Store, k, e, now) {
-				continue
-			}
-			replaced := false
-			if e.Collapse != "" {
-				if replaced, err = p.cfg.Store.Collapsed(k, e); err != nil {
-					return 0, err
-				}
-			}
-			if !replaced {
-				n--
-			}
-		}
-		start, looked = from, looked+int(last-from)+1
 	}
 	if n > 0 { // entries that retention removed count as a gap, which the replay reports
 		start = min(start, h.StartOfNewest(uint64(wanted)))

@@ -20,11 +20,10 @@ func (c *Calls) announcementOf(r *storage.Room) (*Announcement, error) {
 	if r.Announced == 0 || r.Announced < r.Head.First {
 		return nil, nil
 	}
-	es, err := c.cfg.Store.Entries(r.Key, r.Announced, r.Announced, 1, 1)
-	if err != nil || len(es) == 0 {
+	e, err := c.cfg.Store.ViewOf(r).Get(r.Announced)
+	if e == nil {
 		return nil, err
 	}
-	e := es[0]
 	a := &Announcement{Seq: e.Seq, TS: e.TS, Data: text.Member(e.JSON, "data")}
 	if from := text.Member(e.JSON, "from"); from != nil {
 		err = json.Unmarshal(from, &a.From)

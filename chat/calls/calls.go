@@ -85,12 +85,11 @@ type Calls struct {
 	deletedRuns   deletedRuns
 	created       rate.Sometimes // limits the log lines about new rooms
 
-	// readEntries is Store.EntriesAsSent for the views that apply the edits themselves. Tests replace it, to count the
-	// reads or to write between them.
+	// readEntries is View.Page. Tests replace it, to count the reads or to write between them.
 	readEntries entryReader
 }
 
-type entryReader func(k storage.RoomKey, from, to uint64, limit, maxBytes int) ([]*storage.Entry, error)
+type entryReader func(v storage.View, from, to uint64, limit, maxBytes int) ([]*storage.Entry, error)
 
 const (
 	mostMessage       = 16 << 20 // the largest raft entry; it bounds messages if limits.message is off
@@ -113,7 +112,7 @@ func New(cfg Config) *Calls {
 	if cfg.InACL == nil {
 		cfg.InACL = func(string, string) bool { return false }
 	}
-	c := &Calls{cfg: cfg, log: cfg.Logger.With("component", "calls"), readEntries: cfg.Store.EntriesAsSent}
+	c := &Calls{cfg: cfg, log: cfg.Logger.With("component", "calls"), readEntries: storage.View.Page}
 	c.created = rate.Sometimes{First: 10, Interval: time.Second}
 	c.deletedRuns = newDeletedRuns()
 	c.emptyCommands.turn = make(chan struct{}, 1)

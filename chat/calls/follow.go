@@ -124,9 +124,9 @@ func (f *Follower) readNew() (Followed, error) {
 		out.Gap = &Gap{From: f.next, To: h.First - 1, First: h.First}
 		f.next = h.First
 	}
-	now := f.c.cfg.Store.Now()
+	view := f.c.cfg.Store.ViewOf(r)
 	for f.next <= h.Seq && len(out.Entries) == 0 {
-		es, err := f.c.cfg.Store.Entries(r.Key, f.next, h.Seq, followEntries, followBytes)
+		es, err := view.Page(f.next, h.Seq, followEntries, followBytes)
 		if err != nil {
 			return Followed{}, f.c.StoreError(err)
 		}
@@ -140,12 +140,12 @@ func (f *Follower) readNew() (Followed, error) {
 			break
 		}
 		for _, e := range es {
-			collapsed, err := f.c.cfg.Store.Collapsed(r.Key, e)
+			isShown, err := view.Shows(e)
 			if err != nil {
 				return Followed{}, f.c.StoreError(err)
 			}
-			if !collapsed && !storage.HasExpired(f.c.cfg.Store, r.Key, e, now) {
-				out.Entries = append(out.Entries, e.SeenFrom(r.Key, r.VisibleFrom))
+			if isShown {
+				out.Entries = append(out.Entries, e)
 			}
 		}
 		f.next = es[len(es)-1].Seq + 1

@@ -146,10 +146,10 @@ func afterSeq(seq uint64) uint64 {
 // window reads the entries of a room for one page.
 type window struct {
 	store  *storage.Store
+	view   storage.View
 	read   entryReader
 	room   *storage.Room // its head limits what is read
 	chat   bool          // messages only
-	now    int64         // log time: entries that expired before are left out
 	budget int           // maximal size of a page, in bytes
 	bytes  int           // bytes left on this page
 	work   int           // entries that may still be read
@@ -172,27 +172,24 @@ type window struct {
 }
 
 func (c *Calls) windowOf(room *storage.Room, chat bool, budget int) *window {
-	now, read := c.cfg.Store.Now(), c.readEntries
-	if !chat {
-		read = c.cfg.Store.Entries
+	view := c.cfg.Store.ViewOf(room)
+	if chat {
+		view = view.Unedited()
 	}
 	return &window{
-		store: c.cfg.Store, read: read, room: room, chat: chat, now: now,
+		store: c.cfg.Store, view: view, read: c.readEntries, room: room, chat: chat,
 		budget: budget, bytes: budget, work: examined,
 	}
 }
 
 func (w *window) wants(e *storage.Entry) bool {
 	isInView := !w.chat || e.Message() || w.timeline && e.Type == storage.TypeSystem
-	if !isInView || w.isOutside(e) || w.filter != nil && !w.filter.matches(e) || storage.HasExpired(w.store, w.room.Key, e, w.now) {
+	if !isInView || w.isOutside(e) || (w.filter != nil && !w.filter.matches(e)) || !w.matchesMention(e) {
 		return false
 	}
-	if !w.matchesMention(e) {
-		return false
-	}
-	collapsed, err := w.store.Collapsed(w.room.Key, e)
+	isShown, err := w.view.Shows(e)
 	w.err = cmp.Or(w.err, err)
-	return !collapsed
+	return isShown
 }
 
 // fold reads the edits, reactions, replies and threads of messages, for the views chat and timeline.
@@ -217,7 +214,7 @@ func (w *window) fold(es []*storage.Entry) error {
 func (w *window) formOf(e *storage.Entry) ([]byte, error) {
 	f := w.folds[e.Seq]
 	if f == nil || e.Erased > 0 {
-		return e.SeenFrom(w.room.Key, w.room.VisibleFrom).JSON, nil
+		return e.JSON, nil
 	}
 	if form := w.forms[e.Seq]; form != nil {
 		return form, nil
@@ -268,7 +265,7 @@ func (w *window) forward(from, to uint64, limit int) (got []*storage.Entry, next
 		if first > last || err != nil {
 			return got, 0, false, err
 		}
-		es, err := w.read(w.room.Key, first, last, n, forwardChunkBytes)
+		es, err := w.read(w.view, first, last, n, forwardChunkBytes)
 		if err != nil {
 			return nil, 0, false, err
 		}
@@ -302,7 +299,7 @@ func (w *window) backward(to uint64, limit int) (got []*storage.Entry, next uint
 	if w.filter != nil {
 		first, to = max(first, w.low), min(to, w.high)
 	}
-	defer func() { reverse(got) }()
+	defer func() { slices.Reverse(got) }()
 	for below := to + 1; below > first; {
 		chunk := uint64(min(max(limit+1-len(got), backwardLeast), backwardChunk))
 		last, n, err := w.skipBackward(w.deleted.skip(below-1), chunk)
@@ -313,7 +310,7 @@ func (w *window) backward(to uint64, limit int) (got []*storage.Entry, next uint
 		if from = max(from, first); from > to {
 			return got, 0, false, nil
 		}
-		es, err := w.read(w.room.Key, from, to, int(n), int(^uint(0)>>1))
+		es, err := w.read(w.view, from, to, int(n), int(^uint(0)>>1))
 		if err != nil {
 			return nil, 0, false, err
 		}
@@ -355,12 +352,6 @@ func (w *window) collectAround(seq uint64, limit int) (got []*storage.Entry, mor
 	w.work = max(w.work, examined/2)
 	got, _, moreEarlier, err := w.backward(seq, limit-len(later))
 	return append(got, later...), moreLater || moreEarlier, err
-}
-
-func reverse(es []*storage.Entry) {
-	for i, j := 0, len(es)-1; i < j; i, j = i+1, j-1 {
-		es[i], es[j] = es[j], es[i]
-	}
 }
 
 func (w *window) raw(es []*storage.Entry) []json.RawMessage {

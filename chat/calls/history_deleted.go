@@ -62,7 +62,7 @@ func (f *runFinder) skip(seq uint64) uint64 {
 func (f *runFinder) add(e *storage.Entry) {
 	switch {
 	case f == nil:
-	case e.Message() && e.Erased == 0:
+	case e.Message() && (e.Erased == 0 || e.Expiry != 0): // A correction of the time can undo an expiry.
 		f.endRun()
 	default:
 		f.run = storage.SeqRange{From: e.Seq, To: max(f.run.To, e.Seq)}

@@ -25,8 +25,8 @@ func TestRunOfDeletedMessagesIsReadOnce(t *testing.T) {
 		}
 	}
 	read := 0
-	r.readEntries = func(k storage.RoomKey, from, to uint64, limit, maxBytes int) ([]*storage.Entry, error) {
-		es, err := r.log.Store.Entries(k, from, to, limit, maxBytes)
+	r.readEntries = func(v storage.View, from, to uint64, limit, maxBytes int) ([]*storage.Entry, error) {
+		es, err := v.Page(from, to, limit, maxBytes)
 		read += len(es)
 		return es, err
 	}

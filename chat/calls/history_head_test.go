@@ -52,9 +52,9 @@ func TestCountsOfPageEndAtItsHead(t *testing.T) {
 		in.Room, in.Limit = "pub", 12
 		_, want := read(r.Calls, in)
 		busy := New(r.cfg)
-		busy.readEntries = func(k storage.RoomKey, from, to uint64, limit, maxBytes int) ([]*storage.Entry, error) {
+		busy.readEntries = func(v storage.View, from, to uint64, limit, maxBytes int) ([]*storage.Entry, error) {
 			write() // History has read the head already
-			return r.log.Store.Entries(k, from, to, limit, maxBytes)
+			return v.Page(from, to, limit, maxBytes)
 		}
 		_, got := read(busy, in)
 		if diff := cmp.Diff(want, got); diff != "" {

@@ -53,7 +53,7 @@ func (w *window) isOutside(e *storage.Entry) bool {
 	thread := w.threads.outside[e.Seq]
 	isShown, isKnown := w.threads.isShown[thread]
 	if !isKnown {
-		first, err := w.firstMessage(thread)
+		first, err := w.view.Get(thread)
 		if err != nil {
 			w.err = err
 		}
@@ -61,22 +61,6 @@ func (w *window) isOutside(e *storage.Entry) bool {
 		w.threads.isShown[thread] = isShown
 	}
 	return isShown
-}
-
-// firstMessage returns the first message of a thread, or nil if pages leave it out: it is trimmed, hidden from the
-// reader, expired or replaced.
-func (w *window) firstMessage(thread uint64) (*storage.Entry, error) {
-	if thread < w.room.Head.First {
-		return nil, nil
-	}
-	es, err := w.read(w.room.Key, thread, thread, 1, 1)
-	if err != nil || len(es) == 0 || storage.HasExpired(w.store, w.room.Key, es[0], w.now) {
-		return nil, err
-	}
-	if isReplaced, err := w.store.Collapsed(w.room.Key, es[0]); isReplaced || err != nil {
-		return nil, err
-	}
-	return es[0], nil
 }
 
 // withAnswers adds the member "answers" to the form of a message that has answers.
@@ -110,7 +94,7 @@ func (w *window) readAnswers(thread uint64) ([]byte, error) {
 	if a.Last == 0 || err != nil {
 		return []byte{}, err
 	}
-	last, err := w.read(w.room.Key, a.Last, a.Last, 1, 1)
+	last, err := w.read(w.view, a.Last, a.Last, 1, 1)
 	if len(last) == 0 || err != nil {
 		return []byte{}, err
 	}

@@ -61,7 +61,7 @@ func (c *Calls) Reactions(_ context.Context, id auth.Identity, in ReactionsInput
 	if in.Seq == 0 || in.Seq > room.Head.Seq {
 		return ReactionsPage{}, problem.New(problem.NotFound, "There is no message %d in room %q.", in.Seq, in.Room)
 	}
-	if in.Seq < room.VisibleFrom || storage.MessageHasExpired(c.cfg.Store, room.Key, in.Seq, c.cfg.Store.Now()) {
+	if c.cfg.Store.ViewOf(room).HidesChangesOf(in.Seq) {
 		return ReactionsPage{Reactions: []ListedReaction{}}, nil
 	}
 	at := storage.UserReaction{Seq: in.Seq}

@@ -132,12 +132,9 @@ type actionReason struct{ Event, User, Reason string }
 
 // reasonAt returns the zero value if the entry cannot be read.
 func (c *Calls) reasonAt(k storage.RoomKey, seq uint64) actionReason {
-	if seq == 0 {
-		return actionReason{}
-	}
 	var entry struct{ Data actionReason }
-	if found, _ := c.cfg.Store.Entries(k, seq, seq, 1, 1); len(found) == 1 { // The action holds without it.
-		_ = json.Unmarshal(found[0].JSON, &entry) // the node has written it
+	if found, _ := c.cfg.Store.View(k).Get(seq); found != nil { // The action holds without it.
+		_ = json.Unmarshal(found.JSON, &entry) // the node has written it
 	}
 	return entry.Data
 }

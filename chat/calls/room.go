@@ -465,7 +465,7 @@ func CheckRoomName(s string) error {
 
 // ReadablePins returns the pins of messages that retention has not removed, and that have not expired.
 func (c *Calls) ReadablePins(room *storage.Room) []uint64 {
-	return slices.DeleteFunc(room.VisiblePins(), func(seq uint64) bool {
-		return seq < room.Head.First || storage.MessageHasExpired(c.cfg.Store, room.Key, seq, c.cfg.Store.Now())
+	return slices.DeleteFunc(append([]uint64{}, room.Pinned...), func(seq uint64) bool {
+		return seq < room.Head.First || c.cfg.Store.ViewOf(room).HidesChangesOf(seq)
 	})
 }

@@ -220,7 +220,7 @@ func (s *searcher) rooms(id auth.Identity) (out []*storage.Room, err error) {
 // within returns the search for one room. Times are converted to the seqs of that room.
 func (s *searcher) within(room *storage.Room, limit int) (f storage.Find, empty bool, err error) {
 	f = s.find
-	f.Limit, f.Low = limit, room.VisibleFrom
+	f.Limit = limit
 	if s.in.FromTS == 0 && s.in.UntilTS == 0 {
 		return f, false, nil
 	}
@@ -230,21 +230,6 @@ func (s *searcher) within(room *storage.Room, limit int) (f storage.Find, empty 
 	}
 	f.Low, f.High = max(f.Low, w.low), w.high
 	return f, w.low > w.high || w.high == 0, nil
-}
-
-// search is Store.Search without messages that a newer one with the same collapse_key has replaced.
-func (s *searcher) search(k storage.RoomKey, f storage.Find, before uint64) (found []*storage.Entry, next uint64, err error) {
-	all, next, err := s.c.cfg.Store.Search(k, f, before)
-	for _, e := range all {
-		collapsed, err := s.c.cfg.Store.Collapsed(k, e)
-		if err != nil {
-			return nil, 0, err
-		}
-		if !collapsed {
-			found = append(found, e)
-		}
-	}
-	return found, next, err
 }
 
 // add adds a message to the page. It returns false if the message does not fit.
@@ -283,7 +268,7 @@ func (s *searcher) inRoom(room *storage.Room, at searchPosition) error {
 	if empty || err != nil {
 		return err
 	}
-	found, next, err := s.search(room.Key, f, before)
+	found, next, err := s.c.cfg.Store.ViewOf(room).Search(f, before)
 	if err != nil {
 		return err
 	}

@@ -102,7 +102,7 @@ func (s *searcher) fetch(x *candidate, pos uint64) (err error) {
 		x.before = 0
 		return err
 	}
-	x.found, x.before, err = s.search(x.room.Key, f, x.before)
+	x.found, x.before, err = s.c.cfg.Store.ViewOf(x.room).Search(f, x.before)
 	return err
 }
 
@@ -142,7 +142,7 @@ func (s *searcher) oneByOne(rooms []*storage.Room, at searchPosition) error {
 		if empty || before == 0 {
 			continue
 		}
-		found, next, err := s.search(r.Key, f, before)
+		found, next, err := s.c.cfg.Store.ViewOf(r).Search(f, before)
 		if err != nil {
 			return err
 		}

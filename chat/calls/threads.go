@@ -88,7 +88,7 @@ func (w *window) listThreads(before uint64, limit int) (page ThreadsPage, err er
 
 // firstWithAnswers returns the first message of a thread, or nil if the reader sees no such message or no answer.
 func (w *window) firstWithAnswers(thread uint64) (*storage.Entry, error) {
-	first, err := w.firstMessage(thread)
+	first, err := w.view.Get(thread)
 	if first == nil || err != nil {
 		return nil, err
 	}

@@ -238,8 +238,8 @@ func TestWorkForAThreadIsBounded(t *testing.T) {
 	}
 	r.answer("bob", 2, "")
 	read := 0
-	r.readEntries = func(k storage.RoomKey, from, to uint64, limit, maxBytes int) ([]*storage.Entry, error) {
-		es, err := r.log.Store.Entries(k, from, to, limit, maxBytes)
+	r.readEntries = func(v storage.View, from, to uint64, limit, maxBytes int) ([]*storage.Entry, error) {
+		es, err := v.Page(from, to, limit, maxBytes)
 		read += len(es)
 		return es, err
 	}

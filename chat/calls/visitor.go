@@ -1,8 +1,6 @@
 package calls
 
 import (
-	"slices"
-
 	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/quota"
@@ -58,12 +56,10 @@ func (c *Calls) checkAnswered(id auth.Identity) error {
 	if err != nil {
 		return err
 	}
-	head := room.Head.Seq
-	entries, err := c.cfg.Store.Entries(room.Key, max(room.Head.First, head-min(head, answerDepth)+1), head, answerDepth, answerDepth*c.MaxMessage())
-	if err != nil {
-		return c.StoreError(err)
-	}
-	for _, e := range slices.Backward(entries) {
+	for e, err := range c.cfg.Store.View(room.Key).Backward(room.Head.Seq+1, answerDepth) {
+		if err != nil {
+			return c.StoreError(err)
+		}
 		if !e.Message() || e.User == id.User || e.User == access.SupportUser || e.User == "" {
 			continue
 		}

@@ -47,13 +47,10 @@ type edit struct {
 func (w *window) read() error {
 	w.edited = map[uint64]edit{}
 	scanned, bytes := 0, 0
-	for before := w.room.Head.Seq + 1; before > w.room.Head.First; {
-		entries, err := w.store.EntriesBeforeAsSent(w.room.Key, before, chunkEntries, chunkBytes)
-		if err != nil {
-			return err
-		}
+	for before := w.room.Head.Seq + 1; ; {
+		entries, err := w.store.ViewOf(w.room).Unedited().PageBefore(before, chunkEntries, chunkBytes)
 		if len(entries) == 0 {
-			break
+			return err
 		}
 		for _, e := range slices.Backward(entries) {
 			scanned, bytes = scanned+1, bytes+len(e.JSON)
@@ -65,7 +62,6 @@ func (w *window) read() error {
 		}
 		before = entries[0].Seq
 	}
-	return nil
 }
 
 func (w *window) endsAt(e *storage.Entry) bool {
@@ -77,7 +73,6 @@ func (w *window) endsAt(e *storage.Entry) bool {
 
 func (w *window) add(e *storage.Entry) {
 	switch {
-	case e.Seq < w.room.Head.First: // It is hidden from guests.
 	case e.Type == storage.TypeDelete && !w.isFirst:
 		w.deleted = append(w.deleted, targetOf(e))
 	case e.Type == storage.TypeEdit:
@@ -114,7 +109,7 @@ func (w *window) addEarlierEdited() error {
 		if newest.isMessageRead {
 			continue
 		}
-		e, err := w.entry(seq)
+		e, err := w.store.ViewOf(w.room).Get(seq)
 		if err != nil {
 			return err
 		}
@@ -126,29 +121,14 @@ func (w *window) addEarlierEdited() error {
 	return nil
 }
 
-func (w *window) entry(seq uint64) (*storage.Entry, error) {
-	entries, err := w.store.Entries(w.room.Key, seq, seq, 1, 1)
-	if err != nil || len(entries) == 0 {
-		return nil, err
-	}
-	return entries[0], nil
-}
-
 func (w *window) isEdited(e *storage.Entry) bool {
 	_, found := w.edited[e.Seq]
 	return found
 }
 
-// isShown is false for stubs, expired, replaced and silent messages, and streams that still grow.
+// isShown is false for stubs, silent messages, and streams that still grow.
 func (w *window) isShown(e *storage.Entry) bool {
-	if e.Erased > 0 || storage.HasExpired(w.store, w.room.Key, e, w.now) || text.Member(e.JSON, "silent") != nil {
-		return false
-	}
-	if e.OpensStream() && !w.isEdited(e) {
-		return false
-	}
-	isReplaced, err := w.store.Collapsed(w.room.Key, e)
-	return err != nil || !isReplaced
+	return e.Erased == 0 && text.Member(e.JSON, "silent") == nil && (!e.OpensStream() || w.isEdited(e))
 }
 
 func targetOf(e *storage.Entry) uint64 {
@@ -158,7 +138,7 @@ func targetOf(e *storage.Entry) uint64 {
 
 // pinnedMessage returns nil if the message is gone or too large.
 func (w *window) pinnedMessage(seq uint64) (json.RawMessage, error) {
-	e, err := w.entry(seq)
+	e, err := w.store.ViewOf(w.room).Get(seq)
 	if e == nil || e.Erased > 0 {
 		return nil, err
 	}

@@ -3,7 +3,6 @@ package push
 import (
 	"context"
 
-	"github.com/madang-chat/madang/hooks/feed"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/storage"
 )
@@ -142,7 +141,7 @@ func (c *correction) messageOf(p *shownPush) pushedMessage {
 	k := messageKey{p.room, p.seq}
 	m, ok := c.messages[k]
 	if !ok {
-		if e := feed.ReadableMessage(c.cfg.Store, p.room, p.seq); e != nil && !c.isErased(p.room.NS, e.User) {
+		if e := c.cfg.Store.View(p.room).Message(p.seq); e != nil && !c.isErased(p.room.NS, e.User) {
 			m = pushedMessage{e, c.currentMessage(p.room, e)}
 		}
 		c.messages[k] = m

@@ -49,16 +49,16 @@ func (s *Sender) findNotifying(
 		from = max(from, mark.Read+1)
 	}
 	for seq := to; seq >= max(from, 1) && to-seq < lookBack; seq-- {
-		by = feed.ReadableMessage(store, k, seq)
+		by = store.View(k).Message(seq)
 		if by == nil || by.User == user || by.OpensStream() || isSkipped(by) {
 			continue
 		}
 		e := by
 		if stream := by.EndedStream(); stream != 0 {
-			e = feed.ReadableMessage(store, k, stream)
+			e = store.View(k).Message(stream)
 		} else if by.Type == storage.TypeEdit {
 			if target, users, _ := store.AddedMentions(k, by); slices.Contains(users, user) && mark.IsMentionedBy(target, now) {
-				e = feed.ReadableMessage(store, k, target)
+				e = store.View(k).Message(target)
 			}
 		}
 		if e == nil || !e.Message() || s.isErased(k.NS, e.User) {
@@ -92,7 +92,7 @@ func (s *Sender) addressees(k storage.RoomKey, m pushedMessage) []string {
 		if seq == 0 {
 			continue
 		}
-		if target := feed.ReadableMessage(s.cfg.Store, k, seq); target != nil && target.Message() {
+		if target := s.cfg.Store.View(k).Message(seq); target != nil && target.Message() {
 			users = append(users, target.User)
 		}
 	}

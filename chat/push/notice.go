@@ -1,7 +1,6 @@
 package push
 
 import (
-	"github.com/madang-chat/madang/hooks/feed"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -53,33 +52,29 @@ func (s *Sender) Candidates(
 ) (all []Candidate, byUser map[string][]Candidate, _ error) {
 	store := s.cfg.Store
 	byUser = map[string][]Candidate{}
-	for from <= to {
-		entries, err := store.EntriesAsSent(k, from, to, entriesPage, entriesBytes)
-		if len(entries) == 0 {
-			return all, byUser, err
+	for by, err := range store.View(k).Unedited().Forward(from, to) {
+		if err != nil {
+			return nil, nil, err
 		}
-		for _, by := range entries {
-			c, e := Candidate{by.Seq, by.User}, by
-			var users []string
-			if stream := by.EndedStream(); stream != 0 {
-				e = feed.ReadableMessage(store, k, stream)
+		c, e := Candidate{by.Seq, by.User}, by
+		var users []string
+		if stream := by.EndedStream(); stream != 0 {
+			e = store.View(k).Message(stream)
+		}
+		switch {
+		case e == nil || by.Erased > 0 || by.OpensStream() || by.IsSilent():
+		case e.Message():
+			if m := s.currentMessage(k, e); m != nil && m.notifies {
+				all, users = append(all, c), s.addressees(k, pushedMessage{e, m})
 			}
-			switch {
-			case e == nil || by.Erased > 0 || by.OpensStream() || by.IsSilent():
-			case e.Message():
-				if m := s.currentMessage(k, e); m != nil && m.notifies {
-					all, users = append(all, c), s.addressees(k, pushedMessage{e, m})
-				}
-			case by.Type == storage.TypeEdit:
-				if _, users, err = store.AddedMentions(k, by); err != nil {
-					return nil, nil, err
-				}
-			}
-			for _, user := range users {
-				byUser[user] = append(byUser[user], c)
+		case by.Type == storage.TypeEdit:
+			if _, users, err = store.AddedMentions(k, by); err != nil {
+				return nil, nil, err
 			}
 		}
-		from = entries[len(entries)-1].Seq + 1
+		for _, user := range users {
+			byUser[user] = append(byUser[user], c)
+		}
 	}
 	return all, byUser, nil
 }

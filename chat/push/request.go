@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/chat/push/provider"
-	"github.com/madang-chat/madang/hooks/feed"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -51,7 +50,7 @@ func (t *term) requestDrafts(inbox storage.RoomKey, user string, news span) []dr
 func (s *Sender) openRequest(inbox storage.RoomKey, user string, seq uint64) *request {
 	store := s.cfg.Store
 	mark, err := store.InboxMark(inbox.NS, user)
-	e := feed.ReadableMessage(store, inbox, seq)
+	e := store.View(inbox).Message(seq)
 	if err != nil || mark.Read >= seq || e == nil {
 		return nil
 	}
@@ -74,7 +73,7 @@ func (s *Sender) openRequest(inbox storage.RoomKey, user string, seq uint64) *re
 // otherwise withdraw and repeat it without end.
 func (s *Sender) isRepeat(inbox storage.RoomKey, r *request) bool {
 	seq := r.entry.Seq
-	earlier, _ := s.cfg.Store.EntriesAsSent(inbox, seq-min(seq-1, lookBack), seq-1, lookBack, entriesBytes)
+	earlier, _ := s.cfg.Store.View(inbox).PageBefore(seq, lookBack, entriesBytes)
 	for _, e := range earlier {
 		if old := parseRequest(e); old != nil && old.Request == r.Request && r.entry.TS-e.TS < repeatPause.Milliseconds() {
 			return true

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/madang-chat/madang/hooks/feed"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -127,36 +126,32 @@ func (s *Sender) usersAtAll(room *storage.Room) (users []string, err error) {
 func (r *round) readMessages() error {
 	store := r.cfg.Store
 	now := store.Now()
-	for from := r.news.from; from <= r.news.to; {
-		entries, err := store.EntriesAsSent(r.room.Key, from, r.news.to, entriesPage, entriesBytes)
-		if len(entries) == 0 {
+	for e, err := range store.View(r.room.Key).Unedited().Forward(r.news.from, r.news.to) {
+		if err != nil {
 			return err
 		}
-		for _, e := range entries {
-			switch {
-			case e.Erased > 0 || r.timeToLive(e, now) <= 0 || e.OpensStream() || e.IsSilent():
-			case e.EndedStream() != 0:
-				r.addStream(e)
-			case e.Message():
-				if m := parseMessage(e.JSON); m.notifies {
-					r.addMessage(e, &m)
-				}
-			case e.Type == storage.TypeEdit:
-				_, users, err := store.AddedMentions(r.room.Key, e)
-				if err != nil {
-					return err
-				}
-				r.addMentions(users, candidate{seq: e.Seq, ts: e.TS, writer: e.User})
+		switch {
+		case e.Erased > 0 || r.timeToLive(e, now) <= 0 || e.OpensStream() || e.IsSilent():
+		case e.EndedStream() != 0:
+			r.addStream(e)
+		case e.Message():
+			if m := parseMessage(e.JSON); m.notifies {
+				r.addMessage(e, &m)
 			}
+		case e.Type == storage.TypeEdit:
+			_, users, err := store.AddedMentions(r.room.Key, e)
+			if err != nil {
+				return err
+			}
+			r.addMentions(users, candidate{seq: e.Seq, ts: e.TS, writer: e.User})
 		}
-		from = entries[len(entries)-1].Seq + 1
 	}
 	return nil
 }
 
 // addStream adds the message of a stream, which notifies at its end.
 func (r *round) addStream(end *storage.Entry) {
-	if e := feed.ReadableMessage(r.cfg.Store, r.room.Key, end.EndedStream()); e != nil {
+	if e := r.cfg.Store.View(r.room.Key).Message(end.EndedStream()); e != nil {
 		if m := r.currentMessage(r.room.Key, e); m != nil && m.notifies {
 			r.addMessage(end, m)
 		}

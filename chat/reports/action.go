@@ -6,7 +6,6 @@ import (
 
 	"github.com/madang-chat/madang/chat/calls"
 	"github.com/madang-chat/madang/hooks/auth"
-	"github.com/madang-chat/madang/hooks/feed"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -43,7 +42,7 @@ func (s *service) carryOut(
 		return false, nil
 	case in.Action != "delete":
 		return s.restrict(ctx, id, m, in)
-	case feed.ReadableMessage(s.store, k, in.Seq) == nil:
+	case s.store.View(k).Message(in.Seq) == nil:
 		return false, nil
 	}
 	acted, err := s.calls.Delete(ctx, id, calls.OnMessageInput{Room: in.Room, Seq: in.Seq})

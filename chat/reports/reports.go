@@ -96,22 +96,16 @@ func (s *service) report(ctx context.Context, id auth.Identity, in ReportInput) 
 }
 
 // copyOf returns a message of the reader's history in its current form, and the seq of its newest edit. The copy lacks
-// reactions and mentions, so that it names no user but the writer. Apply refuses a deleted or expired message.
+// reactions and mentions, so that it names no user but the writer. Apply refuses a deleted message.
 func (s *service) copyOf(room *storage.Room, seq uint64) (message []byte, editSeq uint64, err error) {
-	es, err := s.store.Entries(room.Key, seq, seq, 1, 1)
+	e, err := s.store.ViewOf(room).Get(seq)
 	if err != nil {
 		return nil, 0, s.calls.StoreError(err)
 	}
-	isGone := seq < room.Head.First || len(es) == 0
-	if !isGone {
-		if isGone, err = s.store.Collapsed(room.Key, es[0]); err != nil {
-			return nil, 0, s.calls.StoreError(err)
-		}
-	}
-	if isGone {
+	if e == nil {
 		return nil, 0, problem.New(problem.NotFound, "Room %q has no message %d.", room.Key.Room, seq)
 	}
-	m, err := current.Read(s.store, s.streams, room.Key, es[0])
+	m, err := current.Read(s.store, s.streams, room.Key, e)
 	if err != nil {
 		return nil, 0, s.calls.StoreError(err)
 	}

@@ -11,7 +11,6 @@ import (
 	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/current"
-	"github.com/madang-chat/madang/hooks/feed"
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/protocol/envelope"
 	"github.com/madang-chat/madang/protocol/problem"
@@ -112,7 +111,7 @@ func (s *Service) End(ctx context.Context, id auth.Identity, in StreamEndInput) 
 			return StreamState{}, err
 		}
 	}
-	if e := feed.ReadableMessage(s.cfg.Store, room, in.Seq); e == nil || e.User != id.User {
+	if e := s.cfg.Store.View(room).Message(in.Seq); e == nil || e.User != id.User {
 		return StreamState{}, noStream(in.Seq)
 	}
 	if bad := s.cfg.Calls.Access().MayWriteLive(id, room); bad != nil {
@@ -169,8 +168,8 @@ func (s *Service) Stop(ctx context.Context, id auth.Identity, in StreamInput) (S
 	if err != nil {
 		return StreamState{}, err
 	}
-	e := feed.ReadableMessage(s.cfg.Store, room.Key, in.Seq)
-	if e == nil || !e.OpensStream() || in.Seq < room.VisibleFrom {
+	e := s.cfg.Store.ViewOf(room).Message(in.Seq)
+	if e == nil || !e.OpensStream() {
 		return StreamState{}, noStream(in.Seq)
 	}
 	if !id.Admin && role != command.RoleOwner && role != command.RoleOperator && e.User != id.User && !s.isAsker(id, room, role, e) {
@@ -191,7 +190,7 @@ func (s *Service) isAsker(id auth.Identity, room *storage.Room, role storage.Rol
 	}
 	var replyTo uint64
 	if json.Unmarshal(text.Member(e.JSON, "reply_to"), &replyTo) == nil {
-		if question := feed.ReadableMessage(s.cfg.Store, room.Key, replyTo); question != nil && question.User == id.User {
+		if question := s.cfg.Store.View(room.Key).Message(replyTo); question != nil && question.User == id.User {
 			return true
 		}
 	}
@@ -203,7 +202,7 @@ func noStream(seq uint64) error {
 }
 
 func (s *Service) stateOf(id auth.Identity, room storage.RoomKey, seq uint64) (StreamState, error) {
-	e := feed.ReadableMessage(s.cfg.Store, room, seq)
+	e := s.cfg.Store.View(room).Message(seq)
 	if e == nil || !e.OpensStream() {
 		return StreamState{}, noStream(seq)
 	}

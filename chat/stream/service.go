@@ -15,7 +15,6 @@ import (
 	"github.com/madang-chat/madang/chat/publish"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/beforesend"
-	"github.com/madang-chat/madang/hooks/feed"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/turns"
 	"github.com/madang-chat/madang/internal/wakeup"
@@ -149,5 +148,5 @@ func (s *Service) openMessage(room storage.RoomKey, seq uint64) *storage.Entry {
 	if isOpen, _ := s.cfg.Store.IsStreamOpen(room, seq); !isOpen { // a broken store is logged elsewhere
 		return nil
 	}
-	return feed.ReadableMessage(s.cfg.Store, room, seq)
+	return s.cfg.Store.View(room).Message(seq)
 }

@@ -144,7 +144,7 @@ func (c *conversation) readMessages(store *storage.Store, s *situation) error {
 	head := c.room.Head.Seq
 	c.status.value.Seq = min(c.status.value.Seq, head) // the operator can write the status
 	closed := c.status.value.Seq
-	entries, err := store.EntriesBefore(c.room.Key, head+1, int(min(head-closed, entriesRead)), math.MaxInt)
+	entries, err := store.View(c.room.Key).PageBefore(head+1, int(min(head-closed, entriesRead)), math.MaxInt)
 	for _, e := range entries {
 		if e.Seq <= closed || !e.Message() || e.IsSilent() {
 			continue
@@ -173,7 +173,7 @@ func messageOf(e *storage.Entry, visitor string, s *situation) message {
 		m.kind = kindBotAnswer
 	case e.User != visitor:
 		m.kind = kindAnswer
-	case e.Erased > 0 || e.Expiry != 0 && e.Expiry <= s.now:
+	case e.Erased > 0:
 	case e.Type == typeContact && fieldOf[string](e.JSON, "data", "code") != "": // It needs no answer.
 	case e.Type == typeRating:
 		m.kind = kindRating

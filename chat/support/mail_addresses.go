@@ -60,7 +60,7 @@ func ReadContact(store *storage.Store, k storage.RoomKey, visitor string) (Conta
 func readTypedContact(store *storage.Store, k storage.RoomKey, visitor string) (Contact, error) {
 	before := uint64(math.MaxUint64)
 	for range contactPages {
-		entries, err := store.EntriesBefore(k, before, entriesRead, math.MaxInt)
+		entries, err := store.View(k).PageBefore(before, entriesRead, math.MaxInt)
 		if err != nil || len(entries) == 0 {
 			return Contact{}, err
 		}
@@ -69,7 +69,7 @@ func readTypedContact(store *storage.Store, k storage.RoomKey, visitor string) (
 				continue
 			}
 			email := strings.TrimSpace(fieldOf[string](e.JSON, "data", "email"))
-			if !isAddress(email) || storage.HasExpired(store, k, e, store.Now()) {
+			if !isAddress(email) {
 				return Contact{}, nil
 			}
 			lang, code := fieldOf[string](e.JSON, "data", "lang"), fieldOf[string](e.JSON, "data", "code")

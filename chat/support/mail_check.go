@@ -134,7 +134,7 @@ func (c *mailCheck) missedAnswers(now int64) ([]*storage.Entry, error) {
 	if err != nil || done >= head {
 		return nil, err
 	}
-	entries, err := c.Store.EntriesBefore(k, head+1, int(min(head-done, entriesRead)), math.MaxInt)
+	entries, err := c.Store.View(k).PageBefore(head+1, int(min(head-done, entriesRead)), math.MaxInt)
 	if err != nil {
 		return nil, err
 	}
@@ -146,7 +146,7 @@ func (c *mailCheck) missedAnswers(now int64) ([]*storage.Entry, error) {
 			return true
 		}
 		_, isNews := feed.IsNews(c.Store, k, visitorOf(c.id), e)
-		return !isNews || feed.ReadableMessage(c.Store, k, e.Seq) == nil
+		return !isNews || e.Erased > 0
 	})
 	var answers []*storage.Entry
 	for _, e := range entries {
@@ -167,7 +167,7 @@ func (c *mailCheck) isFromAgent(message *storage.Entry) (bool, error) {
 	if c.staff.operators[message.User] != "" {
 		return true, nil
 	}
-	earlier, err := c.Store.EntriesBefore(c.room.Key, message.Seq, entriesRead, math.MaxInt)
+	earlier, err := c.Store.View(c.room.Key).PageBefore(message.Seq, entriesRead, math.MaxInt)
 	for _, e := range slices.Backward(earlier) {
 		if e.Type == storage.TypeSystem && fieldOf[string](e.JSON, "data", "user") == message.User {
 			return fieldOf[command.Role](e.JSON, "data", "role") == command.RoleOperator, nil

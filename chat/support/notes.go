@@ -24,11 +24,11 @@ func (x *noteIndex) find(store *storage.Store, ns, id string) ([]uint64, error) 
 	}
 	var left []uint64
 	for _, seq := range x.seqs[id] {
-		entries, err := store.EntriesAsSent(k, seq, seq, 1, noteBytes)
+		e, err := store.View(k).Record().Get(seq)
 		if err != nil {
 			return nil, fmt.Errorf("read note %d: %w", seq, err)
 		}
-		if len(entries) > 0 && entries[0].Erased == 0 {
+		if e != nil && e.Erased == 0 {
 			left = append(left, seq)
 		}
 	}
@@ -46,16 +46,14 @@ func (x *noteIndex) catchUp(store *storage.Store, k storage.RoomKey) error {
 	if x.seqs == nil {
 		x.seqs = map[string][]uint64{}
 	}
-	for x.read < room.Head.Seq {
-		entries, err := store.EntriesAsSent(k, max(x.read+1, room.Head.First), room.Head.Seq, entriesRead, noteBytes)
-		if err != nil || len(entries) == 0 {
+	for e, err := range store.View(k).Record().Forward(x.read+1, room.Head.Seq) {
+		if err != nil {
 			return err
 		}
-		for _, e := range entries {
-			if x.read = e.Seq; e.Type == typeNote && e.Erased == 0 {
-				id := fieldOf[string](e.JSON, "data", "conversation")
-				x.seqs[id] = append(x.seqs[id], e.Seq)
-			}
+		x.read = e.Seq
+		if e.Type == typeNote && e.Erased == 0 {
+			id := fieldOf[string](e.JSON, "data", "conversation")
+			x.seqs[id] = append(x.seqs[id], e.Seq)
 		}
 	}
 	return nil

@@ -230,13 +230,9 @@ func (e *Export) room(ctx context.Context, room *storage.Room) error {
 	if err := e.avatar(ctx, k); err != nil {
 		return err
 	}
-	read := s.Entries
-	if e.isComplete() {
-		read = s.EntriesAsSent
-	}
-	isHeld := room.IsOnHold() && e.isComplete() // The export then has what waits for an expiry or an erasure.
+	isHeld := room.IsOnHold() && e.isComplete() // The export then has what waits for an erasure.
 	for from := e.head.First; from <= room.Head.Seq; {
-		es, err := read(k, from, room.Head.Seq, exportEntries, exportBytes)
+		es, err := e.viewOf(room).Page(from, room.Head.Seq, exportEntries, exportBytes)
 		if err != nil {
 			return err
 		}
@@ -248,10 +244,6 @@ func (e *Export) room(ctx context.Context, room *storage.Room) error {
 			return fmt.Errorf("entry %d of room %q was removed during the export", from, k.Room)
 		}
 		for _, x := range es {
-			if !isHeld {
-				x = storage.StubIfExpired(s, k, x, s.Now())
-			}
-			x = x.SeenFrom(k, room.VisibleFrom)
 			form, err := e.withThreadOfStub(room, x)
 			if err == nil {
 				form, err = e.filesOfEntry(ctx, k, form)
@@ -315,20 +307,20 @@ func (e *Export) states(k storage.RoomKey, user string) error {
 
 // reactions writes the reactions of a user in a range of a room; "" = of any user. It leaves out those to expired messages.
 func (e *Export) reactions(room *storage.Room, user string, seqs storage.SeqRange) error {
-	s, checked, hasExpired := e.service.cfg.Store, uint64(0), false
+	s, checked, isHidden := e.service.cfg.Store, uint64(0), false
 	return eachRecord(func(after storage.UserReaction) ([]storage.UserReaction, error) {
 		after.Seq = max(after.Seq, seqs.From)
 		page, err := s.Reactions(room.Key, after, exportRecords)
 		return slices.DeleteFunc(page, func(r storage.UserReaction) bool { return r.Seq > seqs.To }), err
 	}, func(r storage.UserReaction) error {
-		if r.Seq < room.VisibleFrom || r.Seq > room.Head.Seq || user != "" && r.User != user {
+		if r.Seq > room.Head.Seq || (user != "" && r.User != user) {
 			return nil
 		}
-		if r.Seq != checked && !(room.IsOnHold() && e.isComplete()) {
-			checked, hasExpired = r.Seq, storage.MessageHasExpired(s, room.Key, r.Seq, s.Now())
+		if r.Seq != checked {
+			checked, isHidden = r.Seq, e.viewOf(room).HidesChangesOf(r.Seq)
 		}
 		switch {
-		case hasExpired:
+		case isHidden:
 			return nil
 		case user != "":
 			return e.line("reaction", map[string]any{"room": room.Key.Room, "seq": r.Seq, "emoji": r.Emoji})
@@ -394,6 +386,14 @@ func (s *Service) ExportUser(id auth.Identity, user string) (*Export, error) {
 // isComplete reports whether the export of a room includes what its members cannot read: superseded text and hidden
 // marks. Admins, auditors and service keys get both, because a room that moves to another cluster must lose nothing.
 func (e *Export) isComplete() bool { return e.reader.Admin || e.reader.Auditor || e.reader.Service }
+
+func (e *Export) viewOf(room *storage.Room) storage.View {
+	view := e.service.cfg.Store.ViewOf(room)
+	if e.isComplete() {
+		return view.Record()
+	}
+	return view
+}
 
 // hidesMarks reports whether the export of a room leaves out how far a user has read.
 func (e *Export) hidesMarks(user string) (bool, error) {

@@ -66,12 +66,12 @@ func (e *Export) broadcasts(_ context.Context, ns string) error {
 		return err
 	}
 	for from := log.Head.First; ; {
-		entries, err := s.EntriesAsSent(k, from, log.Head.Seq, exportEntries, exportBytes)
+		entries, err := s.View(k).Record().Page(from, log.Head.Seq, exportEntries, exportBytes)
 		if len(entries) == 0 {
 			return err
 		}
 		for _, x := range entries {
-			if err := e.raw("broadcast", storage.StubIfExpired(s, k, x, s.Now()).JSON); err != nil {
+			if err := e.raw("broadcast", x.JSON); err != nil {
 				return err
 			}
 			from = x.Seq + 1

@@ -145,16 +145,18 @@ func (x *userExport) inbox() error {
 	if err == nil && mark.Read > 0 {
 		err = x.line("inbox", map[string]uint64{"read": mark.Read})
 	}
-	for from := uint64(1); err == nil; {
-		var es []*storage.Entry
-		if es, err = x.s.Entries(command.InboxLog(x.NS, x.User), from, math.MaxInt64, exportEntries, exportBytes); len(es) == 0 {
-			break
+	if err != nil {
+		return err
+	}
+	for e, err := range x.s.View(command.InboxLog(x.NS, x.User)).Forward(1, math.MaxInt64) {
+		if err == nil {
+			err = x.raw("notice", e.JSON)
 		}
-		for i := 0; i < len(es) && err == nil; i++ {
-			err, from = x.raw("notice", es[i].JSON), es[i].Seq+1
+		if err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
 }
 
 func (x *userExport) memberships() error {
@@ -254,7 +256,8 @@ func (x *userExport) written(ctx context.Context, k storage.RoomKey) error {
 func (x *userExport) messages(ctx context.Context, room *storage.Room, seqs storage.SeqRange) error {
 	for before := ^uint64(0); before != 0 && ctx.Err() == nil; {
 		work := calls.SearchWork
-		es, next, err := x.s.Search(room.Key, storage.Find{From: x.User, Low: seqs.From, High: seqs.To, Limit: exportEntries, Work: &work}, before)
+		find := storage.Find{From: x.User, Low: seqs.From, High: seqs.To, Limit: exportEntries, Work: &work}
+		es, next, err := x.s.View(room.Key).Record().Search(find, before)
 		for i := 0; i < len(es) && err == nil; i++ {
 			err = x.message(room, es[i])
 		}
@@ -293,11 +296,11 @@ func (x *userExport) actions(k storage.RoomKey) error {
 
 // ownEntry writes an entry as delivered, if it is still stored and the user is its sender.
 func (x *userExport) ownEntry(line string, k storage.RoomKey, seq uint64) error {
-	es, err := x.s.EntriesAsSent(k, seq, seq, 1, 1)
-	if err != nil || len(es) == 0 || es[0].User != x.User {
+	e, err := x.s.View(k).Record().Stored(seq)
+	if e == nil || e.User != x.User {
 		return err
 	}
-	return x.raw(line, x.withoutDeleted(x.NS, es[0].JSON))
+	return x.raw(line, x.withoutDeleted(x.NS, e.JSON))
 }
 
 // plain writes the user's stored messages of plain topics, and their retained values.

@@ -86,16 +86,11 @@ func (x *historyIndex) load() error {
 		return err
 	}
 	x.departed = map[string]bool{}
-	for from := room.Head.First; from <= x.unread; {
-		entries, err := x.store.EntriesAsSent(x.room, from, x.unread, 1024, importBytes)
+	for e, err := range x.store.View(x.room).Record().Forward(1, x.unread) {
 		if err != nil {
 			return err
 		}
-		from = x.unread + 1
-		for _, e := range entries {
-			x.note(e)
-			from = e.Seq + 1
-		}
+		x.note(e)
 	}
 	// Any writer can set meta. The sort is stable, so the older message with an id counts.
 	slices.SortStableFunc(x.earlier, func(a, b importedSeq) int { return cmp.Compare(a.id, b.id) })

@@ -27,12 +27,12 @@ func (r *Reminders) readEarlier(
 	earlier := earlierReminder{message: seq}
 	e, isKnown := messages[seq]
 	if !isKnown && seq != 0 {
-		found, err := r.Store.EntriesAsSent(k, seq, seq, 1, 1)
+		found, err := r.Store.View(k).Record().Get(seq)
 		if err != nil {
 			return earlier, err
 		}
-		if len(found) > 0 && found[0].Erased == 0 && !storage.HasExpired(r.Store, k, found[0], r.Store.Now()) {
-			e = found[0]
+		if found != nil && found.Erased == 0 && !r.Store.View(k).HidesChangesOf(seq) {
+			e = found
 		}
 		messages[seq] = e
 	}

@@ -9,19 +9,6 @@ func IsMessage(it *storage.FeedItem) bool {
 	return it.Seq != 0 && it.Only == "" && (&storage.Entry{Type: it.Type}).Message()
 }
 
-// ReadableMessage returns a message as it was sent, or nil if it was removed, deleted or replaced, or has expired.
-// current.Read applies its edits. A broken store is logged elsewhere.
-func ReadableMessage(s *storage.Store, k storage.RoomKey, seq uint64) *storage.Entry {
-	es, err := s.EntriesAsSent(k, seq, seq, 1, 1)
-	if err != nil || len(es) == 0 || es[0].Erased > 0 || storage.HasExpired(s, k, es[0], s.Now()) {
-		return nil
-	}
-	if isReplaced, err := s.Collapsed(k, es[0]); err != nil || isReplaced {
-		return nil
-	}
-	return es[0]
-}
-
 // IsNews reports whether a message is news for a user, and returns their choices for the room. The user must be an active
 // member who is not banned, has not read the message or its mention, and has not blocked its sender. A member's mark is
 // never before the history that is hidden from them.

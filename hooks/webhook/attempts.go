@@ -163,9 +163,6 @@ func (s *sender) event(ctx context.Context, p *pending) (Event, error) {
 	if p.item.Seq == 0 {
 		return eventOf(&p.item, nil), nil
 	}
-	es, err := s.feed.EntriesAsSent(p.item.Room, p.item.Seq, p.item.Seq, 1, 1)
-	if err != nil || len(es) == 0 || es[0].Seq != p.item.Seq {
-		return eventOf(&p.item, nil), err
-	}
-	return eventOf(&p.item, storage.StubIfExpired(s.feed, p.item.Room, es[0], s.feed.Now())), nil
+	e, err := s.feed.FeedEntry(&p.item)
+	return eventOf(&p.item, e), err
 }

@@ -62,7 +62,7 @@ const (
 type Feed interface {
 	Feed() (first, next uint64, on bool)
 	FeedItems(from uint64, limit int) ([]storage.FeedItem, error)
-	EntriesAsSent(k storage.RoomKey, from, to uint64, limit, maxBytes int) ([]*storage.Entry, error)
+	FeedEntry(it *storage.FeedItem) (*storage.Entry, error)
 	Now() int64 // log time
 	Placement(ns string) storage.Placement
 }

@@ -90,11 +90,8 @@ func (f *fakeFeed) FeedItems(from uint64, limit int) (out []storage.FeedItem, er
 	return out, nil
 }
 
-func (f *fakeFeed) EntriesAsSent(k storage.RoomKey, from, _ uint64, _, _ int) ([]*storage.Entry, error) {
-	if e := f.entries[k][from]; e != nil {
-		return []*storage.Entry{e}, nil
-	}
-	return nil, nil
+func (f *fakeFeed) FeedEntry(it *storage.FeedItem) (*storage.Entry, error) {
+	return f.entries[it.Room][it.Seq], nil
 }
 
 func (*fakeFeed) Now() int64 { return 0 }

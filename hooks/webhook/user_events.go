@@ -241,7 +241,7 @@ func (p *UserEvents) schedule(a offlineCheck) {
 // check sends message.offline to the readers of a message who are offline and have not read it. Readers who seem online
 // are checked once more after the grace period, since their device may have been cut off.
 func (p *UserEvents) check(a *offlineCheck, now time.Time) {
-	e := feed.ReadableMessage(p.cfg.Store, a.room, a.seq)
+	e := p.cfg.Store.View(a.room).Message(a.seq)
 	if e == nil || e.OpensStream() && !a.hasEnded {
 		return
 	}
@@ -330,7 +330,7 @@ func (p *UserEvents) notifyOffline(k storage.RoomKey, user string, e *storage.En
 // offlineData returns the data of message.offline: the message in its current form, and the push tokens of the user's
 // devices. It returns nil if the event is no longer due.
 func (p *UserEvents) offlineData(k storage.RoomKey, user string, seq uint64) []byte {
-	e := feed.ReadableMessage(p.cfg.Store, k, seq)
+	e := p.cfg.Store.View(k).Message(seq)
 	if e == nil || !p.awaits(k, user, e) || p.cfg.IsLockedOut(k.NS, user) {
 		return nil
 	}

@@ -139,14 +139,14 @@ func (s *Service) readFacts(q deliveryQuestion) (*deliveryFacts, error) {
 	}
 	m.reading, m.account, m.since = reading, account, member.Since
 	m.isKnown = m.account != nil || member.Role != "" || !topic.ValidUser(q.User) || s.cfg.Auth.Taken(q.NS, q.User)
-	entries, err := store.EntriesAsSent(m.room, q.Seq, q.Seq, 1, 1)
+	entry, err := store.View(m.room).Record().Stored(q.Seq)
 	if err != nil {
 		return nil, s.cfg.Calls.StoreError(err)
 	}
-	if q.Seq == 0 || len(entries) == 0 {
+	if entry == nil {
 		return nil, problem.New(problem.NotFound, "The room has no entry %d; its newest is %d. "+
 			"If a message was never stored, the events of its sender show the refusal.", q.Seq, room.Head.Seq)
 	}
-	m.entry = entries[0]
+	m.entry = entry
 	return m, nil
 }

@@ -158,7 +158,7 @@ func TestMessageExpiresInThePassThatTrimsItsRoom(t *testing.T) {
 		n.passed = 1000
 		n.duties()
 		sim.Sleep(t, 90*time.Second) // one pass
-		if es, err := n.s.Entries(k, 1, seq, 2, 1<<10); err != nil || len(es) != 1 || es[0].Erased == 0 {
+		if es, err := n.s.View(k).Page(1, seq, 2, 1<<10); err != nil || len(es) != 1 || es[0].Erased == 0 {
 			t.Errorf("want only the stub of the expired message, got %d entries: %v", len(es), err)
 		}
 	})

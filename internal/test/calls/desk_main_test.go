@@ -205,7 +205,7 @@ func (c *deskTalk) send(user, typ string, data object) (m sentMail) {
 		c.t.Fatalf("the visitor's %s is refused", typ)
 	}
 	sim.Eventually(c.t, "the node has the visitor's message", func() bool {
-		entries, err := c.node.Store().Entries(c.room, before.Head.Seq+1, math.MaxUint64, 100, math.MaxInt)
+		entries, err := c.node.Store().View(c.room).Page(before.Head.Seq+1, math.MaxUint64, 100, math.MaxInt)
 		c.check(err)
 		for _, e := range entries {
 			if e.User == user {
@@ -314,7 +314,7 @@ func (c *deskTalk) exists() bool {
 
 // records returns the data of the desk's messages of a type about the conversation, each with its mentions and meta.push.
 func (c *deskTalk) records(typ string) (all []object) {
-	entries, err := c.node.Store().EntriesBefore(deskRoom, math.MaxUint64, 10_000, math.MaxInt)
+	entries, err := c.node.Store().View(deskRoom).PageBefore(math.MaxUint64, 10_000, math.MaxInt)
 	c.check(err)
 	for _, e := range entries {
 		var m struct {

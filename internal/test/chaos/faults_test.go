@@ -164,7 +164,7 @@ func cids(t *testing.T, n *testcluster.Node) []string {
 }
 
 func cidsOf(n *testcluster.Node) (out []string, err error) {
-	es, err := n.Store().Entries(storage.RoomKey{NS: "chat", Room: "r"}, 1, 1<<40, 1<<20, 1<<30)
+	es, err := n.Store().View(storage.RoomKey{NS: "chat", Room: "r"}).Page(1, 1<<40, 1<<20, 1<<30)
 	for _, e := range es {
 		_, after, _ := strings.Cut(string(e.JSON), `"cid":"`)
 		cid, _, _ := strings.Cut(after, `"`)

@@ -343,7 +343,7 @@ func TestClusterClockSteps(t *testing.T) {
 			r, err := leader.Store().Room(roomKey("clock"))
 			return err == nil && r != nil && r.Head.Seq == uint64(said)
 		})
-		es, err := leader.Store().Entries(roomKey("clock"), 1, uint64(said), said, 1<<30)
+		es, err := leader.Store().View(roomKey("clock")).Page(1, uint64(said), said, 1<<30)
 		if err != nil || len(es) != said {
 			t.Fatalf("%d entries, %v", len(es), err)
 		}

@@ -166,7 +166,7 @@ func (r *damageRun) awaitMessages() {
 // servesAll reports whether a node serves all messages. It fails the test if the node serves a wrong one.
 func (r *damageRun) servesAll(n *testcluster.Node) bool {
 	r.t.Helper()
-	entries, err := n.Store().Entries(roomKey("r"), 1, 1<<40, 1<<20, 1<<30)
+	entries, err := n.Store().View(roomKey("r")).Page(1, 1<<40, 1<<20, 1<<30)
 	for i, e := range entries {
 		if i >= len(r.texts) || e.Seq != uint64(i+1) || !bytes.Contains(e.JSON, []byte(r.texts[i])) {
 			r.t.Fatalf("node %s serves %s as message %d", n.Name(), e.JSON, i)

@@ -29,7 +29,7 @@ func TestCrashPowerCut(t *testing.T) {
 	}
 	acks := crew.Acks()
 	total := crew.Finish(t, n.At())
-	entries, err := n.Store().Entries(storage.RoomKey{NS: "chat", Room: "r"}, 1, 1<<60, 1<<30, 1<<40)
+	entries, err := n.Store().View(storage.RoomKey{NS: "chat", Room: "r"}).Page(1, 1<<60, 1<<30, 1<<40)
 	if err != nil {
 		t.Fatal(err)
 	}

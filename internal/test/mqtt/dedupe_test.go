@@ -189,7 +189,7 @@ func TestLossesNeverLoseTheAcknowledged(t *testing.T) {
 			}
 			c.Disconnect()
 			times := map[string]int{}
-			entries, err := n.Store().Entries(storage.RoomKey{NS: "chat", Room: room}, 1, 1<<50, 1000, 1<<20)
+			entries, err := n.Store().View(storage.RoomKey{NS: "chat", Room: room}).Page(1, 1<<50, 1000, 1<<20)
 			if err != nil {
 				rt.Fatal(err)
 			}

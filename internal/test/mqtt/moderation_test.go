@@ -156,7 +156,7 @@ func TestDirectRoom(t *testing.T) {
 // entriesOf returns the entries of a room from a seq on.
 func entriesOf(t testing.TB, n *testcluster.Node, room string, from uint64) (out []chat.Entry) {
 	t.Helper()
-	es, err := n.Store().Entries(storage.RoomKey{NS: "chat", Room: room}, from, 1<<60, 1<<20, 1<<30)
+	es, err := n.Store().View(storage.RoomKey{NS: "chat", Room: room}).Page(from, 1<<60, 1<<20, 1<<30)
 	if err != nil {
 		t.Fatal(err)
 	}

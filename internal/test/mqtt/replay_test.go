@@ -217,7 +217,7 @@ func TestReplayLastLeavesOutWhatIsGone(t *testing.T) {
 		alice.Publish(mqtttest.Message(chat.SendTopic(room)+"/photo", "of another type", 1))
 		c := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "bob", ClientID: "b"})
 		sim.Eventually(t, "the message has expired", func() bool {
-			e, err := n.Store().Entries(chat.RoomKey(room), 9, 9, 1, 1<<20)
+			e, err := n.Store().View(chat.RoomKey(room)).Page(9, 9, 1, 1<<20)
 			return err == nil && len(e) == 1 && e[0].Expiry <= n.Store().Now()
 		})
 		c.Subscribe("$last/6/chat/rooms/" + room + "/msg/text")

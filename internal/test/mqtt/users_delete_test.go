@@ -68,7 +68,7 @@ func TestDeletedUsers(t *testing.T) {
 					if err != nil || st == nil {
 						t.Fatalf("%s: %v", r, err)
 					}
-					entries, err := n.Store().Entries(k, 1, st.Head.Seq, 10_000, 64<<20)
+					entries, err := n.Store().View(k).Page(1, st.Head.Seq, 10_000, 64<<20)
 					if err != nil || uint64(len(entries)) != st.Head.Seq {
 						t.Fatalf("%s: %d of %d entries, %v", r, len(entries), st.Head.Seq, err)
 					}
