@@ -68,15 +68,6 @@ func (t *tx) setHold(d *draft, heldAt int64) {
 	t.changed.Deletions, t.changed.FilesDue = true, true
 }
 
-// checkHold refuses an action in a room on hold. what completes the sentence "The room is on hold, so".
-func (d *draft) checkHold(what string) command.Result {
-	if !d.isOnHold() {
-		return command.Result{}
-	}
-	detail := fmt.Sprintf("room %q is on hold, so %s until an admin lifts the hold", d.key.Room, what)
-	return command.Result{Outcome: command.Forbidden, Detail: detail}
-}
-
 // checkNamespaceHolds refuses to delete a namespace that has a room on hold.
 func (t *tx) checkNamespaceHolds(ns string) command.Result {
 	held := t.firstNames(key(prefixHold, ns), 1)
@@ -85,22 +76,6 @@ func (t *tx) checkNamespaceHolds(ns string) command.Result {
 	}
 	room := RoomKey{NS: ns, Room: held[0][:len(held[0])-1]}
 	return t.room(room).checkHold("its namespace cannot be deleted")
-}
-
-// checkChange refuses an edit or a deletion in a room on hold, and that of an author after the rule edit_window. The
-// edit that ends a stream passes, since its message has no text yet.
-func (t *tx) checkChange(d *draft, c *command.Append, message *Entry) command.Result {
-	window := t.rules.of(d.key.NS).EditWindow
-	isLate := window > 0 && t.now-message.TS > window*1000 && message.User == c.From.User &&
-		!c.From.Admin && !c.From.IsService()
-	switch {
-	case !isLate && !d.isOnHold(), c.Type == TypeEdit && t.get(streamKey(d.key, message.Seq)) != nil:
-		return command.Result{}
-	case d.isOnHold():
-		return d.checkHold("messages cannot be edited or deleted")
-	}
-	const detail = "you can edit or delete a message only within %d seconds (the rule edit_window); send a correction"
-	return command.Result{Outcome: command.Forbidden, Detail: fmt.Sprintf(detail, window)}
 }
 
 // waitsForHold reports whether a hold keeps the file of an expired message. heldAt is 0 without a hold. The leader may

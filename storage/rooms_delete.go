@@ -18,7 +18,7 @@ func (t *tx) roomDelete(c *command.RoomDelete) command.Result {
 	if r := t.checkCondition(c.If, d.version); r.Outcome != command.Done {
 		return r
 	}
-	if r := d.checkHold("it cannot be deleted"); r.Outcome != command.Done {
+	if r := t.checkRoomDeletion(d, c.By); r.Outcome != command.Done {
 		return r
 	}
 	t.deleteRecords(&deleteTarget{room: d, by: c.By, isPaged: t.has(since.PagedDeletion) &&

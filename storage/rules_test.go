@@ -51,6 +51,12 @@ var rulesOfLevels = map[string]string{
 	"refold":             "TestImportFoldsEditsOfDeletedUsersFromLevel5",
 	"endMailedLogins":    "TestContactEndsMailedLoginsFromLevel5",
 
+	"checkRoomDeletion":  "TestEditWindowKeepsTheRecordFromLevel9",
+	"checkErasure":       "TestEditWindowKeepsTheRecordFromLevel9",
+	"keepsReplacedFiles": "TestEditWindowKeepsTheRecordFromLevel9",
+	"checkSuspension":    "TestSuspensionRefusesUsersFromLevel9",
+	"setRetention":       "TestShorterSettingWaitsFromLevel9",
+
 	"putNamespace": "TestRestoreOfAnOlderLevelHoldsAndSuspendsNothing",
 	"hold":         "TestRestoreOfAnOlderLevelHoldsAndSuspendsNothing",
 	"rewriteEntry": "TestRewritesAreCountedFromLevel8",

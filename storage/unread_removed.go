@@ -167,7 +167,7 @@ func (t *tx) removeReplaced(d *draft, e *Entry) {
 		t.markGone(d, old) // it stays among the expiring ones, so that the leader removes its content
 		t.endMentions(d, old)
 		t.removeFromThread(d, old)
-		if !d.isOnHold() {
+		if !t.keepsReplacedFiles(d, old) {
 			t.endMessageFiles(d.key, old)
 		}
 	default:

@@ -2,6 +2,7 @@ package storage
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"math"
@@ -51,7 +52,7 @@ func (t *tx) deleteUser(c *command.DeleteUser) command.Result {
 		t.repeatDeletion(c.Key, rec)
 		return command.Result{Present: true}
 	}
-	if r := t.checkCondition(c.If, rec.version); r.Outcome != command.Done {
+	if r := cmp.Or(t.checkCondition(c.If, rec.version), t.checkErasure(c)); r.Outcome != command.Done {
 		return r
 	}
 	next := &userRecord{

@@ -61,6 +61,9 @@ func (s *Service) List(_ context.Context, id auth.Identity, in FileListInput) (F
 			page.More, page.Next = true, found[i-1].Seq
 			break
 		}
+		if !s.isShown(room.Key, &f) {
+			continue
+		}
 		listed := ListedFile{FileObject: objectOf(&f.FileInfo), Seq: f.Seq, TS: f.At}
 		if f.Uploader != "" {
 			listed.From = &Uploader{f.Uploader}

@@ -28,10 +28,15 @@ func (s *Service) record(k command.FileKey) (storage.File, error) {
 	switch {
 	case err != nil:
 		return f, s.cfg.Calls.StoreError(err)
-	case !ok || f.HasExpired:
+	case !ok || f.HasExpired || !s.isShown(k.Room, &f):
 		return f, noFile(k.ID)
 	}
 	return f, nil
+}
+
+// isShown is false for the file of a replaced message, which only the record keeps.
+func (s *Service) isShown(room storage.RoomKey, f *storage.File) bool {
+	return f.Seq == 0 || s.cfg.Store.View(room).Message(f.Seq) != nil
 }
 
 // view is what one caller may read of the files of a room.

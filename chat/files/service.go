@@ -34,6 +34,7 @@ type Store interface {
 	FileBytesOf(ns, user string) (int64, error)
 	Tenant(ns string) storage.Tenant
 	Usage(ns string) storage.Usage
+	View(k storage.RoomKey) storage.View
 }
 
 // Signer makes and checks links; *auth.Chain implements it.

@@ -11,7 +11,7 @@ const (
 
 	// Newest is the newest cluster level that this build knows. It rises with the first command, field or rule after a
 	// release, and not before: a cluster that has reached it cannot return to the previous release.
-	Newest = 8
+	Newest = 9
 
 	// Floor is the newest cluster level of the previous release. A node serves clients and runs its jobs only from the
 	// floor on, so only code that opens, replays, verifies or restores data may ask for a rule at or below it.
@@ -120,4 +120,11 @@ const (
 	Usage               = 8 // each namespace counts its users, rooms, messages and files
 	Rewrites            = 8 // a room counts the entries that a deletion of a user rewrites
 	Holds               = 8 // a room on hold loses nothing
+)
+
+// Rules of cluster level 9.
+const (
+	KeptRecords     = 9 // edit_window also guards a room, an account, and the files of a replaced message
+	Suspension      = 9 // a suspended namespace takes no writes of users
+	WaitingSettings = 9 // a shorter keep of a desk or retention of the backup waits
 )
