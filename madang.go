@@ -37,9 +37,10 @@ type (
 	// and the other keys of the envelope in Fields. A hook may change only Data, the content; Text and SetText help with that.
 	Message = hooks.Message
 
-	// DeletionHook checks the deletion of a message before it is stored.
+	// DeletionHook checks a deletion before it is stored.
 	DeletionHook = hooks.DeletionHook
-	// Deletion has the Namespace, Room and Seq of the message, the User who deletes it, and whether that is an Admin.
+	// Deletion has its Kind, the Namespace, Room and Seq of a message, the user Of whom a moderator deletes messages,
+	// the User who deletes, and whether that is an Admin.
 	Deletion = hooks.Deletion
 	// ReactionHook checks a reaction, or its removal, before it is stored.
 	ReactionHook = hooks.ReactionHook

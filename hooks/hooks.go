@@ -32,7 +32,7 @@ type MessageHook interface {
 	CheckMessage(ctx context.Context, m *Message) error
 }
 
-// DeletionHook checks the deletion of a message before it is stored.
+// DeletionHook checks a deletion before it is stored.
 type DeletionHook interface {
 	// CheckDeletion returns nil to accept the deletion, or an error of Refuse. Any other error refuses it for now.
 	CheckDeletion(ctx context.Context, d Deletion) error
@@ -93,11 +93,13 @@ type Message struct {
 	Data      json.RawMessage // content
 }
 
-// Deletion is a request to delete one message. The room's own rules are checked afterwards.
+// Deletion is a request that destroys messages. The rights of its user are checked afterwards.
 type Deletion struct {
+	Kind      string // "message", "delete_messages" of a mute or ban, "clear", "room", or "erase" for one's own account
 	Namespace string
-	Room      string
-	Seq       uint64 // of the message
+	Room      string // "" for erase
+	Seq       uint64 // of the message; 0 for the other kinds
+	Of        string // with delete_messages: the user who is muted or banned
 	User      string // who deletes
 	Admin     bool   // that user is an admin, or an API key that may moderate
 }

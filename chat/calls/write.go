@@ -17,6 +17,9 @@ func (c *Calls) Write(ctx context.Context, cmd command.Command) (command.Result,
 	if ctx.Err() != nil {
 		return command.Result{}, problem.New(problem.NoQuorum, "The call was cancelled before it changed anything; try again.")
 	}
+	if bad := c.cfg.Before.CheckDeletion(ctx, cmd); bad != nil {
+		return command.Result{}, bad
+	}
 	addCondition(ctx, cmd)
 	if c.cfg.AlignTime != nil && c.revokesByTime(cmd) {
 		return c.revoke(ctx, cmd)
