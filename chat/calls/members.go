@@ -222,6 +222,9 @@ func (c *Calls) Audit(_ context.Context, id auth.Identity, in AuditInput) (Audit
 			TS: r.At, Seq: r.Seq, By: r.By, Act: r.Act, User: r.User, Reason: r.Reason, Until: endOf(r.Until), Seconds: r.Seconds,
 			Role: r.Role, Target: r.Target, Action: r.Action, DeleteMessages: r.DeleteSeconds, Level: r.Level,
 		}
+		if isOfHold := r.Act == storage.AuditHold || r.Act == storage.AuditRelease; isOfHold && !id.Admin && !id.Auditor {
+			a.By, a.Reason = "", "" // The room's owner may be the subject of the case.
+		}
 		page.Acts = append(page.Acts, a)
 	}
 	return page, nil
