@@ -83,7 +83,7 @@ func TestWriteAccess(t *testing.T) {
 	}
 }
 
-// head returns the head of a room that must exist.
+// HeadOf returns the head of a room that must exist.
 func (l *testLog) head(name string) Head {
 	l.t.Helper()
 	r, err := l.s.Room(room(name))

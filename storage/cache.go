@@ -238,8 +238,8 @@ func (s *Store) PeekRoom(k RoomKey) (room *Room, err error) {
 	return room, err
 }
 
-// head returns the head of the room, also of a deleted one; the zero Head if the room never existed.
-func (s *Store) head(k RoomKey) (Head, error) {
+// HeadOf returns the head of the room, also of a deleted one; the zero Head if the room never existed.
+func (s *Store) HeadOf(k RoomKey) (Head, error) {
 	r, err := s.storedRoom(k)
 	if r == nil {
 		return Head{}, err

@@ -245,7 +245,7 @@ func TestInboxesAndBroadcastsAreNotRooms(t *testing.T) {
 	root := command.Actor{User: "mia", Admin: true}
 	kind := command.Public
 	for _, k := range []RoomKey{command.InboxLog("chat", "mia"), command.InboxLog("chat", "zoe"), command.BroadcastLog("chat")} {
-		before, err := l.s.head(k)
+		before, err := l.s.HeadOf(k)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -267,7 +267,7 @@ func TestInboxesAndBroadcastsAreNotRooms(t *testing.T) {
 				t.Errorf("%T on %s: %+v", c, k.Room, r)
 			}
 		}
-		if after, err := l.s.head(k); err != nil || !cmp.Equal(before, after) {
+		if after, err := l.s.HeadOf(k); err != nil || !cmp.Equal(before, after) {
 			t.Errorf("%s went from %+v to %+v, %v", k.Room, before, after, err)
 		}
 	}

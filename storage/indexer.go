@@ -91,7 +91,7 @@ const indexedRooms = 100_000
 // mayHaveBlock reports whether a room may have enough entries for another block. Without this check, indexing would add
 // a tenth to the cost of messages in small rooms.
 func (x *Indexer) mayHaveBlock(k RoomKey) bool {
-	h, err := x.s.head(k)
+	h, err := x.s.HeadOf(k)
 	return err != nil || h.Seq >= max(x.next[k], x.size)
 }
 

@@ -150,7 +150,7 @@ func (s *Store) entry(k RoomKey, seq uint64) (*Entry, error) {
 // position. Without such an entry it returns head+1, also for a deleted or missing room, because new entries will begin
 // there. It costs a search in memory, or a number of reads that grows with the logarithm of the room's length.
 func (s *Store) SeqAfter(k RoomKey, pos uint64) (uint64, error) {
-	h, err := s.head(k)
+	h, err := s.HeadOf(k)
 	for err == nil {
 		seq, missing, err := s.seqAfter(k, pos, h)
 		if err != nil || missing == 0 {
@@ -252,6 +252,24 @@ func (s *Store) RoomIDs(ns, after string, limit int) ([]string, error) {
 		after = found.Next
 	}
 	return out, nil
+}
+
+// EachRoomEver calls f for each room of a namespace, also for deleted ones, until f fails. f may use the store.
+func (s *Store) EachRoomEver(ns string, f func(*Room) error) error {
+	for after := ""; ; {
+		found, err := s.roomsLike(ns, after, roomsLook, func(st *settings) bool { return st.Kind.Known() },
+			func(string, string) bool { return true }, roomsLook)
+		for i := 0; i < len(found.Rooms) && err == nil; i++ {
+			var r *Room
+			if r, err = s.storedRoom(RoomKey{NS: ns, Room: found.Rooms[i]}); r != nil {
+				err = f(r)
+			}
+		}
+		after = found.Next
+		if after == "" || err != nil {
+			return err
+		}
+	}
 }
 
 // roomsLook is the number of rooms checked per read.

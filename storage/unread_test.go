@@ -135,7 +135,7 @@ func TestUnreadMatchesTheLog(t *testing.T) {
 		l.done(&command.Join{Room: room("r"), By: from("bob")})
 		draw := func() command.Command {
 			user := rapid.SampledFrom(users).Draw(t, "user")
-			head, err := s.head(room("r"))
+			head, err := s.HeadOf(room("r"))
 			if err != nil {
 				t.Fatal(err)
 			}

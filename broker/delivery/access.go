@@ -97,6 +97,7 @@ func (w *worker) accessChanged(k storage.RoomKey) {
 		addsNoLimit, r.clears = r.clears == uint32(st.Clears), uint32(st.Clears)
 	}
 	for _, cur := range r.cursors {
+		w.skipDeleted(cur)
 		if addsNoLimit && !cur.noAccess && cur.visibleFrom == 0 {
 			if may, _ := w.p.cfg.Access.MayRead(cur.client.Identity(), k); may {
 				continue

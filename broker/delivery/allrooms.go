@@ -21,6 +21,26 @@ const maxQuietRooms = 100_000
 // mayReadAll reports whether id may use $all/ now.
 func mayReadAll(id auth.Identity) bool { return id.Admin || id.Auditor }
 
+// viewOf returns the record for a reader on $all/, and what members see for any other.
+func (p *Pool) viewOf(k storage.RoomKey, readsAll bool) storage.View {
+	if readsAll {
+		return p.cfg.Store.View(k).Record()
+	}
+	return p.cfg.Store.View(k)
+}
+
+// skipDeleted declares the entries that a reader on $all/ has lost with their room as a gap.
+func (w *worker) skipDeleted(cur *cursor) {
+	if !cur.readsAll || cur.beforeSuback || cur.client.resuming != nil || cur.room.state() != nil {
+		return
+	}
+	if h, err := w.p.cfg.Store.HeadOf(cur.room.key); err != nil {
+		w.failAllRooms(cur.client, err)
+	} else if cur.next < h.First {
+		w.skipTo(cur, h.First)
+	}
+}
+
 // includesAll reports whether one of the filters is a $all/ filter, which shows the room without a check of access.
 func includesAll(filters []*Subscription) bool {
 	return slices.ContainsFunc(filters, func(s *Subscription) bool { return s.Filter.All })
@@ -47,12 +67,15 @@ func (w *worker) readAllRooms(c *Subscriber, done func(hasMore bool)) {
 	w.p.readFor(c.user(), func() {
 		var starts []start
 		hasMore := false
-		err := w.p.eachRoomOf(c.Session.NS, func(r *storage.Room) error {
+		err := w.p.cfg.Store.EachRoomEver(c.Session.NS, func(r *storage.Room) error {
+			if r.Head.Pos <= pos && r.Deleted {
+				return nil
+			}
 			if r.Head.Pos <= pos && len(starts) >= w.p.quietRooms {
 				hasMore = true
 				return nil
 			}
-			next, err := w.p.cfg.Store.SeqAfter(r.Key, pos)
+			next, err := w.p.seqAfter(r.Key, pos)
 			starts = append(starts, start{room: r.Key.Room, next: next})
 			return err
 		})
@@ -101,26 +124,6 @@ func (w *worker) findChangedRooms(c *Subscriber, dispatched uint64) {
 	w.readAllRooms(c, func(bool) { done() })
 }
 
-// eachRoomOf calls f for every room of a namespace, until f returns an error.
-func (p *Pool) eachRoomOf(ns string, f func(*storage.Room) error) error {
-	for after := ""; ; {
-		page, err := p.cfg.Store.RoomIDs(ns, after, roomsPage)
-		if err != nil || len(page) == 0 {
-			return err
-		}
-		for _, name := range page {
-			r, err := p.cfg.Store.Room(storage.RoomKey{NS: ns, Room: name})
-			if r != nil {
-				err = f(r)
-			}
-			if err != nil {
-				return err
-			}
-		}
-		after = page[len(page)-1]
-	}
-}
-
 // roomsChanged gives the readers of $all/ cursors on changed rooms on which they have none yet. It reads only what was
 // written a moment ago. The cursors exist before the position of a session can pass the change.
 func (w *worker) roomsChanged(changed []storage.RoomKey) {
@@ -137,7 +140,7 @@ func (w *worker) roomsChanged(changed []storage.RoomKey) {
 
 // readNewRoom gives c a cursor on a room that is new to it, and sends it the values of that room.
 func (w *worker) readNewRoom(c *Subscriber, k storage.RoomKey) {
-	next, err := w.p.cfg.Store.SeqAfter(k, c.allRoomsFrom)
+	next, err := w.p.seqAfter(k, c.allRoomsFrom)
 	if err != nil {
 		w.failAllRooms(c, err)
 		return

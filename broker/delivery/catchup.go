@@ -41,6 +41,9 @@ func (w *worker) fallBehind(cur *cursor) {
 func (w *worker) serve(c *Subscriber) {
 	w.answer(c)
 	c.takeAcks()
+	if c.hasDropped {
+		c.behind, c.hasDropped = slices.DeleteFunc(c.behind, func(cur *cursor) bool { return cur.dropped }), false
+	}
 	w.sendPending(c)
 	w.sendPendingUsers(c)
 	w.sendPendingRows(c)
@@ -86,7 +89,7 @@ func (w *worker) catchUpFront(c *Subscriber) (progress bool) {
 
 // catchUp gives a turn to a cursor that is behind.
 func (w *worker) catchUp(cur *cursor) {
-	if cur.fetching || cur.noAccess || cur.beforeSuback || cur.client.resuming != nil {
+	if cur.dropped || cur.fetching || cur.noAccess || cur.beforeSuback || cur.client.resuming != nil {
 		return
 	}
 	head := w.checkedHead(cur.room)
@@ -94,6 +97,7 @@ func (w *worker) catchUp(cur *cursor) {
 		return
 	}
 	w.skipHidden(cur)
+	w.skipDeleted(cur)
 	w.skip(cur, head)
 	if cur.next > head {
 		w.caughtUp(cur, head)
@@ -120,8 +124,9 @@ func (w *worker) catchUp(cur *cursor) {
 // fetch reads a page from the disk. The cursor continues when the page is there.
 func (w *worker) fetch(cur *cursor, head uint64) {
 	cur.fetching = true
-	k, from, view := cur.room.key, cur.next, w.p.cfg.Store.View(cur.room.key)
+	k, from, readsAll := cur.room.key, cur.next, cur.readsAll
 	w.p.readFor(cur.client.user(), func() {
+		view := w.p.viewOf(k, readsAll)
 		page, err := view.Page(from, head, pageEntries, pageBytes)
 		ends := map[uint64]storage.End{}
 		for _, e := range page {
@@ -140,7 +145,7 @@ func (w *worker) fetch(cur *cursor, head uint64) {
 				c.Disconnect(frame.ReasonImplementation)
 				return
 			}
-			if cur.next == from {
+			if cur.next == from && cur.readsAll == readsAll {
 				w.setPage(cur, page, head)
 				cur.change().ends = ends
 			}
@@ -163,7 +168,7 @@ func (w *worker) skipEnded(cur *cursor, e *storage.Entry) bool {
 	d := cur.change()
 	end := d.ends[e.Seq]
 	if d.ends == nil {
-		end = w.p.endOf(w.p.cfg.Store.View(cur.room.key), e)
+		end = w.p.endOf(w.p.viewOf(cur.room.key, cur.readsAll), e)
 	}
 	switch {
 	case end.HasExpired(w.p.cfg.Store.Now()):

@@ -43,7 +43,7 @@ func (c *Subscriber) entriesBehind() (n uint64) {
 		return 0
 	}
 	for _, cur := range c.behind {
-		if !cur.noAccess && cur.room.swept >= cur.next {
+		if cur.behind && !cur.noAccess && cur.room.swept >= cur.next {
 			n += cur.room.swept + 1 - cur.next
 		}
 	}

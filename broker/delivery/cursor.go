@@ -2,7 +2,6 @@ package delivery
 
 import (
 	"math"
-	"slices"
 
 	"github.com/madang-chat/madang/storage"
 )
@@ -178,7 +177,7 @@ func (w *worker) wait(cur *cursor) {
 func (w *worker) setFilters(cur *cursor, by coverage) {
 	cur.filters = by.filters
 	if by.readsAll != cur.readsAll {
-		cur.readsAll = by.readsAll
+		cur.readsAll, cur.change().page = by.readsAll, nil // The page has the other form.
 		w.setAccess(cur, cur.room.swept+1)
 	}
 	cur.qos, cur.matchesAll, cur.identified, cur.joined = by.qos, by.matchesAll, by.identified, by.joined
@@ -209,9 +208,7 @@ func (w *worker) drop(cur *cursor) {
 	w.setValues(cur, 0)
 	cur.filters = nil
 	w.setPresent(cur)
-	if cur.behind {
-		c.behind = slices.DeleteFunc(c.behind, func(o *cursor) bool { return o == cur })
-	}
+	c.hasDropped = c.hasDropped || cur.behind // A search of the list for each of many cursors would stall the worker.
 	cur.behind = false
 	c.window.forget(cur)
 	if last == 0 {

@@ -100,6 +100,8 @@ func (w *worker) joinAt(c *Subscriber, s start) *cursor {
 		}
 	case cur.next <= cur.room.head():
 		w.fallBehind(cur)
+	default:
+		w.skipDeleted(cur)
 	}
 	return cur
 }

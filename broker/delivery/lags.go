@@ -146,7 +146,8 @@ func (w *worker) lag(cur *cursor) uint64 {
 	if sent := cur.client.window.lowest(cur); sent > 0 {
 		low = min(low, sent)
 	}
-	if head, _ := cur.room.knownHead(); low > head {
+	// A deleted room has no head, but its gap may not have arrived.
+	if head, _ := cur.room.knownHead(); low > head && (!cur.readsAll || low >= cur.next) {
 		return 0
 	}
 	return low

@@ -42,7 +42,7 @@ func (p *Pool) ReplayStart(k storage.RoomKey, r topic.Replay, s *Subscription) (
 // replay leaves them out, and a client that waits for n messages would wait for ever.
 func (p *Pool) lastDelivered(k storage.RoomKey, h *storage.Head, n int, s *Subscription) (uint64, error) {
 	start, wanted := h.Seq+1, n
-	for e, err := range p.cfg.Store.View(k).Backward(start, lastLookedAt) {
+	for e, err := range p.viewOf(k, s != nil && s.Filter.All).Backward(start, lastLookedAt) {
 		if err != nil || n == 0 {
 			return start, err
 		}

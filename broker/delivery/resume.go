@@ -153,7 +153,7 @@ func (p *Pool) resumePoints(c *Subscriber, sess *storage.Session, subs []*Subscr
 	}
 	if allPos != math.MaxUint64 {
 		pos := min(allPos, wildPos)
-		err := p.eachRoomOf(c.Session.NS, func(r *storage.Room) error {
+		err := p.cfg.Store.EachRoomEver(c.Session.NS, func(r *storage.Room) error {
 			if lags[r.Key.Room] == 0 && r.Head.Pos <= max(sess.Pos, pos) {
 				return nil // beginAllRooms gives quiet rooms their cursors
 			}
@@ -178,7 +178,7 @@ func (p *Pool) seqAfter(k storage.RoomKey, pos uint64) (uint64, error) {
 	if err != nil {
 		return 0, err
 	}
-	if r, err := p.cfg.Store.Room(k); err != nil || r == nil || r.Head.GonePos <= pos {
+	if h, err := p.cfg.Store.HeadOf(k); err != nil || h.GonePos <= pos {
 		return next, err
 	}
 	return 1, nil

@@ -65,6 +65,7 @@ type Subscriber struct {
 	gathering    bool  // is in worker.gathered
 	ticking      bool  // see needsTick
 	sizeNoted    bool  // me/error has named the client's Maximum Packet Size
+	hasDropped   bool  // behind has cursors that were dropped; serve removes them
 	isLagWatched bool  // in worker.lagWatched
 	joining      int32 // filters whose rooms are being looked up
 	counted      int64 // bytes of its queue in Pool.queuedBytes
