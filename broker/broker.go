@@ -4,9 +4,7 @@ import (
 	"context"
 	"hash/maphash"
 	"log/slog"
-	"maps"
 	"math"
-	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -69,6 +67,7 @@ type Broker struct {
 	sessions  map[storage.SessionID]*client // the one live connection of each device
 	clients   map[*client]struct{}          // all live connections
 	users     clientsByUser                 // live connections by user, without guests
+	paused    []*client                     // see pauseAffected
 	taps      map[storage.UserKey]*userTaps // of the users who are traced
 	// inTransition has the clients whose session is being taken over or released. The value is an epoch below that of
 	// the session (positions.go).
@@ -139,6 +138,7 @@ func (b *Broker) Start() {
 		b.connects.Stop()
 	})
 	watch := b.cfg.Store.Watch()
+	b.cfg.Store.BeforeEntries(b.pauseAffected)
 	b.loadNodes()
 	deletions := b.cfg.Store.WatchFor(b.forgetLiveOfDeleted)
 	b.running.Go(func() {
@@ -196,7 +196,7 @@ func (b *Broker) dispatch(watch *storage.Watcher) {
 		pos := b.cfg.Store.Pos() // before Take: changes up to pos are then in this result or in an earlier one
 		ch := watch.Take()
 		b.forgetDeleted(ch.Users)
-		b.usersChanged(ch.Users) // before their sessions, so that clients get the right reason
+		b.recheckPaused() // before their sessions, so that clients get the right reason
 		for k, u := range ch.Users {
 			if u.Renamed || u.Rekeyed {
 				b.presence.Renamed(presence.User(k))
@@ -208,11 +208,7 @@ func (b *Broker) dispatch(watch *storage.Watcher) {
 		for _, t := range ch.Taken {
 			b.fence(t)
 		}
-		if ch.Placed {
-			b.endUnserved() // before delivery: these changes may have entries of a namespace's next owner
-		}
 		if ch.Reset {
-			b.Recheck() // a snapshot does not say which users changed: check all clients
 			b.goIfRunning(b.recheckHiding)
 			b.cfg.Events.ForgetAll() // some may be deleted
 			b.loadNodes()
@@ -251,7 +247,7 @@ func (b *Broker) serveFirst(c *client, pr *transport.PacketReader) transport.Han
 		return nil
 	}
 	if !c.Identity().Guest {
-		b.disconnectIfEnded(c) // usersChanged did not see this client until addClient
+		b.disconnectIfEnded(c) // pauseAffected did not see this client until addClient
 	}
 	pr.OnPuback(func(id uint16) {
 		c.LastRead.Store(b.now())
@@ -320,17 +316,6 @@ func (b *Broker) Connections() int {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return len(b.clients)
-}
-
-// Recheck checks every connected client after users or roles have changed. It disconnects clients whose access has
-// ended and updates which rooms the other clients may read. Stored sessions stay.
-func (b *Broker) Recheck() {
-	b.mu.Lock()
-	all := slices.Collect(maps.Keys(b.clients))
-	b.mu.Unlock()
-	for _, c := range all {
-		b.recheck(c)
-	}
 }
 
 // Stop ends all connections. It reads nothing more and answers the packets it has read for as long as ctx lasts. Then

@@ -223,40 +223,6 @@ func (c *client) hasLoginEnded() bool {
 	return c.removed.Load() || err != nil && auth.AsRefusal(err).Code == auth.CodeUnauthenticated
 }
 
-// usersChanged rechecks the connections of users of whom logins have ended.
-func (b *Broker) usersChanged(users map[storage.UserKey]storage.UserChange) {
-	var affected []*client
-	b.mu.Lock()
-	for k, change := range users {
-		if !change.Ended {
-			continue
-		}
-		for c := range b.users[k] {
-			affected = append(affected, c)
-		}
-	}
-	b.mu.Unlock()
-	for _, c := range affected {
-		b.recheck(c)
-	}
-}
-
-// recheck checks whether a client may still be connected, and disconnects it if not.
-func (b *Broker) recheck(c *client) {
-	old := c.ID.Load()
-	id, err := b.cfg.Auth.Recheck(*old)
-	if c.leaveIfUnserved(err) {
-		return
-	}
-	if err != nil {
-		c.closeAfterAnswer(frame.ReasonNotAuthorized)
-		return
-	}
-	if c.ID.CompareAndSwap(old, &id) { // false: the token was renewed meanwhile
-		c.RecheckRooms(old)
-	}
-}
-
 // disconnectIfEnded disconnects a client that may no longer be connected.
 func (b *Broker) disconnectIfEnded(c *client) {
 	old := c.Identity()

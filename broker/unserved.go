@@ -2,9 +2,7 @@ package broker
 
 import (
 	"context"
-	"maps"
 	"net/url"
-	"slices"
 	"strings"
 
 	"github.com/madang-chat/madang/broker/frame"
@@ -12,21 +10,6 @@ import (
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
 )
-
-// endUnserved disconnects the clients of all namespaces that the cluster does not serve now, or that are suspended.
-// It also checks the clients of a name that was deleted and is served again, since a node that lags sees both changes
-// at once.
-func (b *Broker) endUnserved() {
-	b.mu.Lock()
-	all := slices.Collect(maps.Keys(b.clients))
-	b.mu.Unlock()
-	for _, c := range all {
-		p := b.cfg.Store.Placement(c.Session.NS)
-		if !p.IsServed() || p.Creation != 0 || b.cfg.Store.IsSuspended(c.Session.NS) {
-			b.recheck(c)
-		}
-	}
-}
 
 // checkFormerOwner refuses a CONNECT whose namespace was deleted since its authentication. Call it after claimLocal:
 // from then on, ForgetNamespace finds the client.

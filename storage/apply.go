@@ -446,22 +446,26 @@ func (t *tx) commit() error {
 // the watchers. A reader that loads Pos and then calls Watcher.Take has therefore seen every change up to Pos.
 func (t *tx) publish() {
 	s := t.s
+	s.rules.Store(t.rules)
+	if t.dropped == "" {
+		s.placements.Store(t.placements)
+	}
+	if len(t.changed.Users) > 0 {
+		s.users.forget(maps.Keys(t.changed.Users))
+	}
+	s.watchers.warn(&t.changed) // before any reader can see a later entry
 	for _, d := range t.order {
 		d.publish(&s.tail, t.meta.Applied, t.meta.Time)
 		t.changed.addDraft(d)
 	}
 	s.tail.trim(t.meta.Time, tailAge, agedPerBatch)
 	s.activity.add(t.order, t.meta.Time)
-	s.rules.Store(t.rules)
 	t.publishUsages()
 	if t.dropped != "" {
 		s.forgetNamespace(t.dropped)
+		s.placements.Store(t.placements)
 	}
-	s.placements.Store(t.placements)
 	s.skips.Store(t.skips)
-	if len(t.changed.Users) > 0 {
-		s.users.forget(maps.Keys(t.changed.Users))
-	}
 	if len(t.newPushes) > 0 {
 		s.pushes.forget(slices.Values(t.newPushes))
 	}

@@ -86,6 +86,13 @@ func (s *Store) Placement(ns string) Placement {
 	return all.at(ns, s.Now())
 }
 
+// WasInterrupted reports whether a namespace is suspended or not served, or was ever deleted. It takes no lock, and
+// so counts a pause that has run out.
+func (s *Store) WasInterrupted(ns string) bool {
+	p := s.placements.Load().at(ns, 0)
+	return !p.IsServed() || p.Creation != 0 || s.IsSuspended(ns)
+}
+
 // PlacedNamespaces returns the namespaces whose state was ever changed, in byte order.
 func (s *Store) PlacedNamespaces() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(*s.placements.Load())), func(ns string) bool { return ns == unlisted })

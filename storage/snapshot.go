@@ -49,6 +49,7 @@ func (s *Store) Swap(dir string) error {
 		}
 	}
 	s.names.invalidate()
+	s.watchers.warn(reset)
 	s.watchers.wake(reset)
 	if err != nil {
 		s.rooms.reset(s.opts.Rooms)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/madang-chat/madang/internal/wakeup"
 	"github.com/madang-chat/madang/storage/command"
@@ -279,6 +280,8 @@ type Watcher struct {
 }
 
 type watchers struct {
+	early atomic.Pointer[func(*Changes)] // see BeforeEntries
+
 	mu  sync.Mutex
 	all []*Watcher
 }
@@ -289,6 +292,16 @@ func (s *Store) Watch() *Watcher { return s.WatchFor(nil) }
 // WatchFor returns a watcher that collects nothing, and wakes only after a batch for which only returns true. Other
 // batches then cost no switch of goroutines. Apply calls only, so it must not block. The caller must close the watcher.
 func (s *Store) WatchFor(only func(*Changes) bool) *Watcher { return s.watch(&Watcher{only: only}) }
+
+// BeforeEntries sets the function that Apply calls for each batch when reads show its users and placements, but not yet
+// its entries. f must not block or read the store. It gets Users, Placed and Reset.
+func (s *Store) BeforeEntries(f func(*Changes)) { s.watchers.early.Store(&f) }
+
+func (ws *watchers) warn(c *Changes) {
+	if f := ws.early.Load(); f != nil {
+		(*f)(c)
+	}
+}
 
 func (s *Store) watch(w *Watcher) *Watcher {
 	w.wake = make(chan struct{}, 1)

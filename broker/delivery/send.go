@@ -29,6 +29,9 @@ const parkedAfter = time.Second
 // hasRoom reports whether more may be queued for the client's socket. If not, the client is served again when the
 // socket has sent its queue.
 func (w *worker) hasRoom(c *Subscriber) bool {
+	if c.pauses.Load() > 0 {
+		return false
+	}
 	most, which := w.p.connectionBytes()
 	if c.Conn.Queued() > 0 && c.Conn.StalledFor() > parkedAfter {
 		if w.flush(c); c.Conn.Queued() > 0 {

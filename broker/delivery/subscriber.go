@@ -45,6 +45,7 @@ type Subscriber struct {
 	ReadPaused  atomic.Bool                   // the broker paused reading; the client is not idle
 	TakenOver   atomic.Bool                   // a newer connection owns the session, or the outcome of a command is unknown
 	reason      atomic.Uint32                 // first reason code for closing, plus 1; 0 = none
+	pauses      atomic.Int32                  // calls of Pause without their Resume
 	queued      atomic.Bool                   // in the inbox of the worker
 	greeted     atomic.Bool                   // has its CONNACK
 	readsJoined atomic.Bool                   // it has had a filter on its joined rooms
@@ -163,6 +164,17 @@ func (c *Subscriber) Reason() (reason byte, disconnected bool) {
 		return byte(r - 1), true
 	}
 	return 0, false
+}
+
+// Pause makes the client's socket count as full, so that it gets nothing but answers. It is safe for concurrent use.
+func (c *Subscriber) Pause() { c.pauses.Add(1) }
+
+// Resume undoes one Pause, after all that the worker has been given so far.
+func (c *Subscriber) Resume() {
+	c.w.post(func() {
+		c.pauses.Add(-1)
+		c.Wake()
+	})
 }
 
 // Wake asks the worker to serve the client. It is safe for concurrent use.
