@@ -43,7 +43,7 @@ func (a *API) identify(ctx huma.Context, next func(huma.Context)) {
 	if link := linkOf(ctx.Operation(), r); link != "" {
 		id, err = a.cfg.Files.Identify(ctx.Param("room"), ctx.Param("id"), link)
 	} else {
-		id, err = a.caller(r, ctx.Operation().Metadata["nobody"] != nil)
+		id, err = a.caller(r, ctx.Operation())
 	}
 	if err != nil && ctx.Operation().OperationID == "logout" && rpc.ProblemFrom(err).Code == problem.TokenExpired {
 		id, err = a.expiredCaller(r, err)
@@ -120,16 +120,18 @@ func (a *API) spendOne(ctx huma.Context, next func(huma.Context)) {
 	next(ctx)
 }
 
-// caller returns the identity of the caller. nobody allows a request without a token. A service key acts in the
-// namespace of the header Madang-Namespace, and as the user of Madang-As.
-func (a *API) caller(r *http.Request, nobody bool) (auth.Identity, error) {
+// caller returns the identity of the caller. A service key acts in the namespace of the header Madang-Namespace, and
+// as the user of Madang-As.
+func (a *API) caller(r *http.Request, op *huma.Operation) (auth.Identity, error) {
 	headers := r.Header.Values("Authorization")
 	ns, as := r.Header.Values("Madang-Namespace"), r.Header.Values("Madang-As")
-	if nobody && len(headers)+len(ns)+len(as) == 0 {
+	if op.Metadata["nobody"] != nil && len(headers)+len(ns)+len(as) == 0 {
 		return auth.Identity{}, nil
 	}
 	id, err := a.bearer(r, headers)
 	if err == nil && len(ns) > 0 {
+		row := a.cfg.Table.Find(op.OperationID)
+		id.IsOperatorCall = row != nil && row.Has(rpc.ForOperator)
 		id, err = a.cfg.Calls.Config().Auth.In(r.Context(), id, strings.Join(ns, ","))
 	}
 	if err == nil && len(as) > 0 {

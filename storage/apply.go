@@ -109,6 +109,9 @@ func (t *tx) applyCommand(data []byte) []byte {
 	t.plain.work = scanWork{}
 	r := command.Result{Outcome: command.Forbidden, Detail: "a name has a character that names must not have"}
 	if command.Valid(c) {
+		r = t.checkSuspension(c) // not in dispatch, because a restore must apply later bans and blocks again
+	}
+	if r.Outcome == command.Done {
 		r = t.dispatch(c)
 		t.countKeyChanges()
 	}

@@ -22,8 +22,22 @@ type Tenant struct {
 func (s *Store) Tenant(ns string) Tenant { return s.Rules(ns).tenant() }
 
 // IsSuspended reports whether the operator has suspended a namespace. Nodes then refuse its logins and send it no
-// pushes, but Apply still takes its commands, so that erasures and retention continue.
+// pushes, and Apply refuses the writes of its users.
 func (s *Store) IsSuspended(ns string) bool { return s.Tenant(ns).SuspendedAt != 0 }
+
+// checkSuspension refuses a user's write for now, so that a client keeps it. A node that lags does not know yet.
+func (t *tx) checkSuspension(c command.Command) command.Result {
+	writer := command.WriterOf(c)
+	if writer.User == "" || t.rules.of(writer.NS).tenant().SuspendedAt == 0 || !t.has(since.Suspension) {
+		return command.Result{}
+	}
+	return command.Result{Outcome: command.Paused, Detail: SuspensionDetail(writer.NS)}
+}
+
+// SuspensionDetail explains a refusal in a suspended namespace.
+func SuspensionDetail(ns string) string {
+	return fmt.Sprintf("the operator has suspended namespace %q; try again when it is resumed", ns)
+}
 
 func (r *Rules) tenant() Tenant {
 	if r.Tenant == nil {

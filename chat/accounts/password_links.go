@@ -1,6 +1,7 @@
 package accounts
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
@@ -256,7 +257,7 @@ func (s *Service) userOfLink(ctx context.Context, token string) (*storage.User, 
 	if err := s.cfg.Auth.MaySetPassword(auth.Identity{}, ns, user); err != nil {
 		return nil, rpc.ProblemFrom(err)
 	}
-	return u, s.checkLinkMaker(u.Key, u.Link)
+	return u, cmp.Or(s.calls.RefuseSuspended(ns), s.checkLinkMaker(u.Key, u.Link))
 }
 
 // checkLinkMaker refuses a link that its maker could not make now. A link from before level 5 names no maker.

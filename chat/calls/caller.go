@@ -9,6 +9,7 @@ import (
 	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/protocol/topic"
+	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
 
@@ -66,6 +67,14 @@ func (c *Calls) StillThere(id auth.Identity) error {
 		return rpc.ProblemFrom(err)
 	case id.Admin && !now.Admin && !id.Service, id.Auditor && !now.Auditor, id.Scopes&^now.Scopes != 0:
 		return problem.New(problem.Forbidden, "A role or scope was revoked; repeat the request to use your remaining rights.")
+	}
+	return nil
+}
+
+// RefuseSuspended refuses a request without a token for data of a suspended namespace.
+func (c *Calls) RefuseSuspended(ns string) error {
+	if c.cfg.Store.IsSuspended(ns) {
+		return problem.New(problem.Suspended, "%s", rpc.Sentence(storage.SuspensionDetail(ns)))
 	}
 	return nil
 }

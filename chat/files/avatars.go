@@ -124,6 +124,9 @@ func (s *Service) OpenAvatar(ctx context.Context, namespace, room, file string) 
 	if !command.ValidFileID(file) || !auth.ValidNamespace(namespace) || !isAvatarOwner(k.Room) {
 		return nil, noFile(file)
 	}
+	if err := s.cfg.Calls.RefuseSuspended(namespace); err != nil {
+		return nil, err
+	}
 	var f storage.File
 	err := s.confirm(ctx, func() (err error) {
 		if f, err = s.record(k); err == nil && !f.Avatar {

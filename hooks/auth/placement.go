@@ -60,5 +60,9 @@ func (c *Chain) refuseUnserved(id Identity) *Refusal {
 	if id.Admin && id.Namespace == c.cfg.DefaultNamespace {
 		return nil
 	}
-	return c.refuseNamespace(id.Namespace)
+	r := c.refuseNamespace(id.Namespace)
+	if r != nil && r.Code == CodeSuspended && id.IsOperatorCall && id.OfAll {
+		return nil
+	}
+	return r
 }

@@ -176,6 +176,15 @@ func (c *Chain) serviceOf(sum [sha256.Size]byte, ns string) (Identity, error) {
 
 // recheckService returns the current rights of the key of an open connection.
 func (c *Chain) recheckService(id Identity) (Identity, error) {
+	if id.Home != nil {
+		home := *id.Home
+		home.Expires = id.Expires
+		home, err := c.Recheck(home)
+		if err == nil && !IsOperator(home) {
+			err = refuse(CodeForbidden, "you are no longer an admin of the default namespace")
+		}
+		return id, err
+	}
 	var sum [sha256.Size]byte
 	if _, err := hex.Decode(sum[:], []byte(id.TokenID)); err != nil {
 		return Identity{}, errUserGone()
@@ -213,6 +222,12 @@ func (c *Chain) In(ctx context.Context, id Identity, ns string) (Identity, error
 		return Identity{}, refuse(CodeBadPayload, title)
 	case ns == id.Namespace:
 		return id, nil
+	case id.IsOperatorCall && !id.Service && IsOperator(id): // The tenant may have a user of the same name.
+		home := id
+		id = Identity{
+			User: servicePrefix + id.User, Name: id.Name, Service: true, OfAll: true, Admin: true, Scopes: ScopeAdmin,
+			Method: MethodService, Expires: id.Expires, IsOperatorCall: true, Home: &home,
+		}
 	case !id.Service || !id.OfAll:
 		return Identity{}, refuse(CodeForbidden, "only a service key for all namespaces (*) can choose another namespace")
 	}

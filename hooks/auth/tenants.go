@@ -41,8 +41,7 @@ func (c *Chain) refuseSuspended(ns string) *Refusal {
 	if c.tenant(ns).SuspendedAt == 0 {
 		return nil
 	}
-	title := fmt.Sprintf("the operator has suspended namespace %q; try again when it is resumed", ns)
-	return &Refusal{Code: CodeSuspended, Title: title, RetryAfter: suspendedPause, IsUnserved: true}
+	return &Refusal{Code: CodeSuspended, Title: storage.SuspensionDetail(ns), RetryAfter: suspendedPause, IsUnserved: true}
 }
 
 // refuseUncreated applies auth.namespaces. Call it only for valid credentials, because it can make this node catch up

@@ -45,6 +45,9 @@ type Identity struct {
 	Logouts     uint64    // number of the user's logouts when the identity was established
 	Source      Source
 
+	IsOperatorCall bool      // the request is for a call that the operator can make in a suspended namespace
+	Home           *Identity // the login of an admin who acts as a key in another namespace; nil = none
+
 	Claims *Claims // of the login; package auth removes them when it has recorded them
 }
 
