@@ -23,14 +23,12 @@ func (c *Calls) Broadcast(ctx context.Context, id auth.Identity, in PostInput) (
 	if p := c.CheckSize(len(in.Body)); p != nil {
 		return Posted{}, p
 	}
-	m, p := envelope.ParseHTTP(c.withFiles(envelope.Options{}), in.ContentType, in.Type, in.CID, in.IdempotencyKey, in.Body)
+	opt := c.withFiles(envelope.Options{Use: envelope.Broadcast})
+	m, p := envelope.ParseHTTP(opt, in.ContentType, in.Type, in.CID, in.IdempotencyKey, in.Body)
 	if p != nil {
 		return Posted{}, p
 	}
-	cmd, err := broadcastOf(id, &m)
-	if err != nil {
-		return Posted{}, err
-	}
+	cmd := broadcastOf(id, &m)
 	return c.post(ctx, cmd)
 }
 
@@ -63,27 +61,18 @@ func (c *Calls) DraftBroadcast(id auth.Identity, typ string, payload []byte, opt
 	if p := c.CheckSize(len(payload)); p != nil {
 		return nil, p
 	}
+	opt.Use = envelope.Broadcast
 	m, p := envelope.Parse(typ, payload, c.withFiles(opt))
 	if p != nil {
 		return nil, p
 	}
-	return broadcastOf(id, &m)
+	return broadcastOf(id, &m), nil
 }
 
-func broadcastOf(id auth.Identity, m *envelope.Message) (*command.Append, error) {
-	switch m.Type {
-	case envelope.TypeSystem, envelope.TypeEdit, envelope.TypeDelete, envelope.TypeReaction:
-		return nil, problem.New(problem.Forbidden, "Type %s cannot be broadcast; use a message type.", m.Type)
-	}
-	if p := m.RefuseFiles("A broadcast"); p != nil {
-		return nil, p
-	}
-	if m.IsSilent {
-		return nil, problem.New(problem.BadPayload, "A broadcast cannot be silent; it has no unread count and no push.")
-	}
+func broadcastOf(id auth.Identity, m *envelope.Message) *command.Append {
 	cmd := draftOf(id, command.BroadcastLog(id.Namespace), m)
-	cmd.AutoCreate, cmd.Mentions = command.Broadcast, nil
-	return cmd, nil
+	cmd.AutoCreate = command.Broadcast
+	return cmd
 }
 
 func mayBroadcast(id auth.Identity) error {

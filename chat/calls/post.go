@@ -186,7 +186,7 @@ func (c *Calls) commandOf(id auth.Identity, k storage.RoomKey, m *envelope.Messa
 		cmd.Many = c.cfg.Online.RoomPresence(k).Mode == ModeCount
 	}
 	switch {
-	case m.Type == envelope.TypeEdit, m.Type == envelope.TypeDelete, m.Type == envelope.TypeReaction: // of another
+	case m.IsChange():
 	case c.IsBoundByBackend(id):
 		if err := c.refuseNewDirectRoom(id, k); err != nil {
 			return nil, err

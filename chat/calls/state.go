@@ -56,7 +56,7 @@ func noStateKey(key string) error {
 // SetState sets a state key to the body of a PUT. An empty body deletes the key.
 func (c *Calls) SetState(ctx context.Context, id auth.Identity, in StateInput, contentType string, body []byte) (StateSet, error) {
 	cmd, err := c.stateOf(id, in.Room, in.Key, len(body), func() (envelope.Message, *problem.Problem) {
-		return envelope.ParseHTTP(c.withFiles(envelope.Options{}), contentType, stateType, "", "", body)
+		return envelope.ParseHTTP(c.withFiles(envelope.Options{Use: envelope.State}), contentType, stateType, "", "", body)
 	})
 	if err != nil {
 		return StateSet{}, err
@@ -111,6 +111,7 @@ const stateType = "state"
 // the payload. An empty payload deletes the key.
 func (c *Calls) DraftState(id auth.Identity, room, key string, payload []byte, opt envelope.Options) (*command.SetState, error) {
 	return c.stateOf(id, room, key, len(payload), func() (envelope.Message, *problem.Problem) {
+		opt.Use = envelope.State
 		return envelope.Parse(stateType, payload, c.withFiles(opt))
 	})
 }
@@ -145,12 +146,6 @@ func (c *Calls) stateOf(
 	m, p := parse()
 	if p != nil {
 		return nil, p
-	}
-	if p := m.RefuseFiles("A state value"); p != nil {
-		return nil, p
-	}
-	if m.TTL != 0 {
-		return nil, problem.New(problem.BadPayload, "A state value cannot have a ttl or Message Expiry Interval: it stays until it is set again or deleted.")
 	}
 	cmd.Data, cmd.Base64, cmd.IfVer = append([]byte(nil), m.Data...), m.Base64, m.IfVer
 	if string(cmd.Data) == "null" { // {"data":null} is a deletion that may have a condition

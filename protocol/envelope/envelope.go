@@ -94,10 +94,6 @@ func (m *Message) AppendTail(dst []byte) []byte {
 		dst = append(dst, `,"collapse_key":`...)
 		dst = problem.AppendString(dst, m.CollapseKey)
 	}
-	if m.IfVer != nil {
-		dst = append(dst, `,"if_ver":`...)
-		dst = strconv.AppendUint(dst, *m.IfVer, 10)
-	}
 	if len(m.Meta) > 0 {
 		dst = append(dst, `,"meta":`...)
 		dst = append(dst, m.Meta...)

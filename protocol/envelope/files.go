@@ -49,11 +49,3 @@ func (m *Message) emptyData() []byte {
 	}
 	return []byte("{}")
 }
-
-// RefuseFiles returns a refusal if m has files. what names the things that cannot have any, such as "A broadcast".
-func (m *Message) RefuseFiles(what string) *problem.Problem {
-	if len(m.Files) == 0 {
-		return nil
-	}
-	return problem.New(problem.BadPayload, "%s cannot have files; send them with a new message to a room.", what)
-}

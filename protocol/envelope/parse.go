@@ -17,6 +17,7 @@ type Options struct {
 	CID           string // v5 user property cid, ?cid= or Idempotency-Key; empty = none
 	MessageExpiry uint32 // v5 Message Expiry Interval in seconds; 0 = none
 	Will          bool   // it may be published later, so it uses no quota now
+	Use           Use    // "" = an entry of a room
 	MaxDepth      int    // maximal nesting of objects and arrays; 0 = the constant MaxDepth
 
 	// Files makes "files" a key of the envelope if it lists ids.
@@ -36,7 +37,7 @@ func (o Options) depth() int {
 //   - forbidden: type system
 //   - bad_payload: an envelope with an invalid value or a duplicate key; an object that is no envelope but has data and
 //     another key of one, in any spelling; JSON that is nested too deep, or has a number that is too large;
-//     an invalid or contradictory cid; an edit, delete or reaction without a target or with files; a will with files
+//     an invalid or contradictory cid; an edit, delete or reaction without a target; a key that would have no effect
 //
 // All other payloads are accepted.
 func Parse(typ string, payload []byte, opt Options) (Message, *problem.Problem) {
@@ -179,21 +180,17 @@ func (m *Message) finish(opt Options) *problem.Problem {
 	if m.IsSilent && (m.Target != 0 || m.ReplyTo != 0 || m.Thread != 0 || len(m.Mentions) > 0 || m.CollapseKey != "") {
 		return problem.New(problem.BadPayload, "A silent message cannot have target, reply_to, thread, mentions or collapse_key, since people would notice them.")
 	}
-	switch m.Type {
-	case TypeEdit, TypeDelete, TypeReaction:
-		if m.Target == 0 {
-			return problem.New(problem.BadPayload, `A message of type %s needs its target's seq: {"target":42,"data":{..}}.`, m.Type)
-		}
-		if len(m.Files) > 0 {
-			return m.RefuseFiles("A message of type " + m.Type)
-		}
-		if m.TTL != 0 { // clients that were offline would get the original message
-			return problem.New(problem.BadPayload,
-				"A message of type %s cannot have a ttl or Message Expiry Interval: its effect is permanent.", m.Type)
-		}
+	if m.IsChange() && opt.Use != "" {
+		return problem.New(problem.Forbidden, "Type %s cannot be broadcast; use a message type.", m.Type)
+	}
+	if m.IsChange() && m.Target == 0 {
+		return problem.New(problem.BadPayload, `A message of type %s needs its target's seq: {"target":42,"data":{..}}.`, m.Type)
+	}
+	if p := m.refuseUnused(opt.Use); p != nil {
+		return p
 	}
 	if opt.Will && len(m.Files) > 0 {
-		return m.RefuseFiles("A will")
+		return problem.New(problem.BadPayload, "A will cannot have files; send them in a message.")
 	}
 	if m.Type == TypeReaction {
 		return m.checkReaction()

@@ -42,7 +42,7 @@ func ReplaceData(typ string, tail, data []byte) ([]byte, *problem.Problem) {
 		return nil, problem.New(problem.BadPayload, "data must be a JSON value in UTF-8.")
 	}
 	payload := []byte(`{"data":`)
-	if typ == TypeEdit || typ == TypeDelete || typ == TypeReaction { // these need a target
+	if (&Message{Type: typ}).IsChange() { // these need a target
 		payload = []byte(`{"target":1,"data":`)
 	}
 	m, bad := Parse(typ, append(append(payload, data...), '}'), Options{})
