@@ -27,8 +27,8 @@ type GuestHook interface {
 
 // MessageHook checks a message before it is stored.
 type MessageHook interface {
-	// CheckMessage returns nil to accept the message, or an error of Refuse to refuse it. It may change m.Data. Any
-	// other error means that the message could not be checked.
+	// CheckMessage returns nil to accept the message, or an error of Refuse to refuse it. It may change m.Data and
+	// m.Meta. Any other error means that the message could not be checked.
 	CheckMessage(ctx context.Context, m *Message) error
 }
 
@@ -80,7 +80,8 @@ type Account struct {
 	Expires time.Time // when the connection or token ends; zero = no limit from the hook
 }
 
-// Message is a message or an edit that is not stored yet. A MessageHook may change Data; other changes are ignored.
+// Message is a message or an edit that is not stored yet. A MessageHook may change Data and Meta; other changes are
+// ignored. If it changes only Data, the message loses the text in meta.push, which may repeat what the hook has removed.
 type Message struct {
 	Namespace string
 	Room      string
@@ -91,6 +92,7 @@ type Message struct {
 	Type      string          // "text", "edit", "announce", or a type of the app
 	Fields    json.RawMessage // object with the rest of the envelope, such as cid, target, mentions, meta and files
 	Data      json.RawMessage // content
+	Meta      json.RawMessage // the object meta of Fields; nil = none
 }
 
 // Deletion is a request that destroys messages. The rights of its user are checked afterwards.

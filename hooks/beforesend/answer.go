@@ -26,6 +26,7 @@ type Answer struct {
 	Action Action
 	Reason string // why a message is denied, for people: see hooks.CleanReason
 	Data   []byte // new data of the message: a JSON value
+	Meta   []byte // its new meta: an object, or null for none; nil = not given
 }
 
 // ErrAnswer is returned for an invalid answer.
@@ -37,6 +38,7 @@ func ParseAnswer(body []byte) (Answer, error) {
 		Action string          `json:"action"`
 		Reason string          `json:"reason"`
 		Data   json.RawMessage `json:"data"`
+		Meta   json.RawMessage `json:"meta"`
 	}
 	text := textfile.UTF8(body) // servers on Windows may send a byte order mark
 	b := bytes.TrimSpace(text)
@@ -59,7 +61,7 @@ func ParseAnswer(body []byte) (Answer, error) {
 		if len(in.Data) == 0 {
 			return Answer{}, ErrAnswer
 		}
-		return Answer{Action: a, Data: in.Data}, nil
+		return Answer{Action: a, Data: in.Data, Meta: in.Meta}, nil
 	}
 	return Answer{}, ErrAnswer
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/madang-chat/madang/hooks/outbound"
 	"github.com/madang-chat/madang/hooks/webhook"
 	"github.com/madang-chat/madang/internal/turns"
+	"github.com/madang-chat/madang/protocol/envelope"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -42,7 +43,7 @@ const (
 	maxWaiting = 10_000   // questions in progress; above it readers are paused
 	maxBytes   = 64 << 20 // total size of the messages in question
 	retryAfter = 5 * time.Second
-	aroundData = 4 << 10 // size of an answer without its data
+	aroundData = envelope.MaxMeta + 4<<10 // size of an answer without its data
 )
 
 // Client asks the before-send hook about messages. It is safe for concurrent use. A nil Client asks about none.

@@ -49,6 +49,9 @@ func (h httpHook) CheckMessage(ctx context.Context, m *hooks.Message) error {
 	if ans.Action == Replace {
 		m.Data = ans.Data
 	}
+	if ans.Meta != nil {
+		m.Meta = ans.Meta
+	}
 	return err
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/protocol/envelope"
+	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage/command"
 )
 
@@ -18,11 +19,11 @@ func checkMessage(
 	ctx context.Context, hook hooks.MessageHook, c *command.Append, files []byte, limit int,
 ) (tail []byte, err error) {
 	m := messageOf(c, files)
-	sent := m.Data
+	data, meta := m.Data, m.Meta
 	if err := hook.CheckMessage(ctx, m); err != nil {
 		return nil, err
 	}
-	if len(m.Data) == len(sent) && (len(sent) == 0 || &m.Data[0] == &sent[0]) {
+	if bytes.Equal(m.Data, data) && bytes.Equal(m.Meta, meta) {
 		return nil, nil
 	}
 	if c.Type == envelope.TypeReaction { // A rewritten reaction would mean nothing, as with the word filter.
@@ -37,7 +38,16 @@ func checkMessage(
 	if len(m.Data) > limit {
 		return nil, fmt.Errorf("its data has %d bytes; the limit is %d", len(m.Data), limit)
 	}
-	tail, bad := envelope.ReplaceData(c.Type, c.Tail, m.Data)
+	tail, bad := c.Tail, (*problem.Problem)(nil)
+	if !bytes.Equal(m.Data, data) {
+		tail, bad = envelope.ReplaceData(c.Type, tail, m.Data)
+	}
+	if bytes.Equal(m.Meta, meta) {
+		m.Meta = envelope.WithoutPushText(meta)
+	}
+	if bad == nil && !bytes.Equal(m.Meta, meta) {
+		tail, bad = envelope.ReplaceMeta(tail, m.Meta)
+	}
 	if bad != nil {
 		return nil, fmt.Errorf("its data cannot be used: %s", bad.Sentence())
 	}
@@ -58,6 +68,6 @@ func messageOf(c *command.Append, files []byte) *hooks.Message {
 	fields = bytes.TrimPrefix(fields, []byte(","))
 	return &hooks.Message{
 		Namespace: c.Room.NS, Room: c.Room.Room, User: c.From.User, Name: c.From.Name, Guest: c.From.Guest, Device: c.Device,
-		Type: c.Type, Fields: append(append([]byte("{"), fields...), '}'), Data: data,
+		Type: c.Type, Fields: append(append([]byte("{"), fields...), '}'), Data: data, Meta: envelope.MetaOf(c.Tail),
 	}
 }

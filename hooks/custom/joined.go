@@ -32,19 +32,19 @@ func (h loginHooks) CheckLogin(ctx context.Context, l hooks.Login) (*hooks.Accou
 	return account, nil
 }
 
-// CheckMessage passes the message through all hooks. They get a copy, since a late hook may still change it. m.Data is
-// replaced only if they changed it.
+// CheckMessage passes the message through all hooks. They get a copy, since a late hook may still change it. m is
+// changed only if they all accept it.
 func (h messageHooks) CheckMessage(ctx context.Context, m *hooks.Message) error {
-	sent, data := *m, bytes.Clone(m.Data)
+	sent, data, meta := *m, bytes.Clone(m.Data), bytes.Clone(m.Meta)
 	err := h.run(ctx, m.Namespace, func(ctx context.Context, hook hooks.MessageHook) (done bool, err error) {
 		own := sent
-		own.Fields, own.Data = bytes.Clone(sent.Fields), data
+		own.Fields, own.Data, own.Meta = bytes.Clone(sent.Fields), data, meta
 		err = hook.CheckMessage(ctx, &own)
-		data = own.Data
+		data, meta = own.Data, own.Meta
 		return false, err
 	})
-	if err == nil && !bytes.Equal(data, m.Data) {
-		m.Data = data
+	if err == nil {
+		m.Data, m.Meta = data, meta
 	}
 	return err
 }

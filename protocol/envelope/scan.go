@@ -116,7 +116,11 @@ func scanWhole(b []byte, depth int) verdict { return scan(b, depth, func(child) 
 
 // children iterates over an object or an array that is known to be valid.
 func children(b []byte) iter.Seq[child] {
-	return func(yield func(child) bool) { scan(b, decoderDepth, yield) }
+	return func(yield func(child) bool) {
+		if len(b) > 0 {
+			scan(b, decoderDepth, yield)
+		}
+	}
 }
 
 // unquote returns the value of a valid JSON string with quotes.

@@ -3,8 +3,10 @@ package envelope
 import (
 	"bytes"
 	"encoding/json"
+	"slices"
 	"unicode/utf8"
 
+	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/protocol/problem"
 )
 
@@ -55,4 +57,45 @@ func ReplaceData(typ string, tail, data []byte) ([]byte, *problem.Problem) {
 	}
 	out = append(append(make([]byte, 0, len(out)+len(m.Data)+len(tailData)), out...), tailData...)
 	return append(out, m.Data...), nil
+}
+
+// asObject makes an object of a tail for package text, which does not find a first member.
+func asObject(tail []byte) []byte { return slices.Concat([]byte(objectStart), tail, []byte("}")) }
+
+const objectStart = `{"":0`
+
+// MetaOf returns the meta in the output of AppendTail, or nil.
+func MetaOf(tail []byte) []byte {
+	if !bytes.Contains(tail, []byte(`,"meta":{`)) {
+		return nil
+	}
+	return text.Member(asObject(tail), "meta")
+}
+
+// ReplaceMeta returns tail with another meta. nil and null remove it.
+func ReplaceMeta(tail, meta []byte) ([]byte, *problem.Problem) {
+	if meta != nil {
+		m, bad := parseJSON("", slices.Concat([]byte(`{"data":0,"meta":`), meta, []byte("}")), Options{})
+		if bad != nil {
+			return nil, bad
+		}
+		meta = m.Meta
+	}
+	return withMeta(tail, meta), nil
+}
+
+func withMeta(tail, meta []byte) []byte {
+	object := text.PutMember(asObject(tail), "meta", meta, "encoding", "data")
+	return object[len(objectStart) : len(object)-1]
+}
+
+// WithoutPushText returns meta with true in place of a text in its member push, so that the push has a general text.
+func WithoutPushText(meta []byte) []byte {
+	out, done := []byte(nil), 0
+	for m := range children(meta) {
+		if unquote(m.name) == "push" && (m.value[0] == '"' || m.value[0] == '{') {
+			out, done = append(append(out, meta[done:m.end-len(m.value)]...), "true"...), m.end
+		}
+	}
+	return append(out, meta[done:]...)
 }

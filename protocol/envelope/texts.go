@@ -1,11 +1,9 @@
 package envelope
 
 import (
-	"bytes"
 	"slices"
 	"strings"
 
-	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/protocol/problem"
 )
 
@@ -70,14 +68,7 @@ func ReplaceShownTexts(typ string, tail []byte, replace func(string) (s string, 
 			tail = out
 		}
 	}
-	if !bytes.Contains(tail, []byte(`,"meta":{`)) {
-		return out
-	}
-	object := slices.Concat([]byte(`{"":0`), tail, []byte("}"))
-	meta := text.Member(object, "meta")
-	if len(meta) == 0 || meta[0] != '{' {
-		return out
-	}
+	meta := MetaOf(tail)
 	var changed []byte
 	done := 0 // bytes of meta that changed has
 	for m := range children(meta) {
@@ -91,6 +82,5 @@ func ReplaceShownTexts(typ string, tail []byte, replace func(string) (s string, 
 	if changed == nil {
 		return out
 	}
-	object = text.WithMember(object, "meta", append(changed, meta[done:]...))
-	return object[len(`{"":0`) : len(object)-1]
+	return withMeta(tail, append(changed, meta[done:]...))
 }
