@@ -93,6 +93,9 @@ func (s *Service) Delivery(ctx context.Context, id auth.Identity, in DeliveryInp
 	if len(out.Devices) > 0 {
 		v = verdict{out.Devices[0].State, out.Devices[0].Detail}
 	}
+	if v.state != stateAcknowledged {
+		v = cmp.Or(m.judgeMark(), v)
+	}
 	out.State, out.Detail = v.state, v.detail
 	return out, nil
 }
@@ -113,13 +116,15 @@ func (s *Service) ownDeliveries(_ context.Context, q deliveryQuestion) (all []De
 
 // deliveryFacts is what the store says about an entry and one reader.
 type deliveryFacts struct {
-	room    storage.RoomKey
-	entry   *storage.Entry
-	reader  auth.Identity
-	reading access.Reading
-	since   uint64 // seq at which the reader joined
-	account *storage.User
-	isKnown bool // the configuration or the store has the reader
+	room     storage.RoomKey
+	entry    *storage.Entry
+	reader   auth.Identity
+	reading  access.Reading
+	since    uint64 // seq at which the reader joined
+	mark     storage.Mark
+	hasEnded bool // the entry has expired or was replaced, so a device that was behind has skipped it
+	account  *storage.User
+	isKnown  bool // the configuration or the store has the reader
 }
 
 // readFacts returns a *problem.Problem if the entry does not exist.
@@ -131,13 +136,16 @@ func (s *Service) readFacts(q deliveryQuestion) (*deliveryFacts, error) {
 	account, accountErr := store.User(q.NS, q.User)
 	member, memberErr := store.Member(m.room, q.User)
 	room, roomErr := store.Room(m.room)
-	if err := cmp.Or(readErr, accountErr, memberErr, roomErr); err != nil {
+	mark, markErr := store.Mark(m.room, q.User)
+	shown, shownErr := store.View(m.room).Get(q.Seq)
+	if err := cmp.Or(readErr, accountErr, memberErr, roomErr, markErr, shownErr); err != nil {
 		return nil, s.cfg.Calls.StoreError(err)
 	}
 	if room == nil {
 		return nil, problem.New(problem.NotFound, "There is no room %q.", q.Room)
 	}
 	m.reading, m.account, m.since = reading, account, member.Since
+	m.mark, m.hasEnded = mark, shown == nil
 	m.isKnown = m.account != nil || member.Role != "" || !topic.ValidUser(q.User) || s.cfg.Auth.Taken(q.NS, q.User)
 	entry, err := store.View(m.room).Record().Stored(q.Seq)
 	if err != nil {

@@ -16,6 +16,7 @@ import (
 
 // States of a delivery. docs/operate/inspect.md explains each.
 const (
+	stateRead            = "read"
 	stateAcknowledged    = "acknowledged"
 	stateSent            = "sent"
 	stateUnacknowledged  = "unacknowledged"
@@ -75,6 +76,34 @@ func (m *deliveryFacts) judgeAccess() verdict {
 	return verdict{}
 }
 
+// judgeMark returns what the user's own marks say. The marks of a new member begin at their joining, and also pass
+// entries that have ended.
+func (m *deliveryFacts) judgeMark() verdict {
+	switch {
+	case m.entry.Seq <= m.since, m.entry.Seq > max(m.mark.Read, m.mark.Delivered), m.judgeAccess().state != "":
+		return verdict{}
+	case m.hasEnded:
+		return mayBeSkipped
+	case m.entry.Seq <= m.mark.Read:
+		return verdict{stateRead, "The user's read mark has passed the message."}
+	}
+	return verdict{stateAcknowledged, "A device of the user has marked the message as delivered."}
+}
+
+var mayBeSkipped = verdict{stateUnknown, "The message has expired or was replaced. The node cannot know whether a " +
+	"device received it before that, or skipped it."}
+
+// considerEnd corrects a verdict that follows from a position, which also passes entries that were not sent.
+func (m *deliveryFacts) considerEnd(v verdict) verdict {
+	switch {
+	case m.hasEnded && v == acknowledged:
+		return mayBeSkipped
+	case m.hasEnded && v.state == stateWaiting:
+		return verdict{stateNotKept, "The message has expired or was replaced, so a device that is behind skips it."}
+	}
+	return v
+}
+
 // judgeAbsentUser returns the verdict for a user without a device. isUnsure means that a node did not answer.
 func (m *deliveryFacts) judgeAbsentUser(isUnsure bool) verdict {
 	switch refusal := m.judgeAccess(); {
@@ -85,8 +114,8 @@ func (m *deliveryFacts) judgeAbsentUser(isUnsure bool) verdict {
 	case isUnsure:
 		return verdict{stateUnknown, "The user has no stored session, but may be connected to a node that did not answer."}
 	}
-	return verdict{stateNoSession, "The user has no connection and no stored session, so the message waits only in the " +
-		"history. The node cannot know what an earlier connection or an HTTP request has received."}
+	return verdict{stateNoSession, "The user has no connection and no stored session, and no mark has passed the " +
+		"message. The node cannot know what an earlier connection or an HTTP request has received."}
 }
 
 // coverage is what the filters of a device say about the entry.
@@ -168,6 +197,7 @@ func (m *deliveryFacts) judgeConnection(p *broker.DeviceProgress) DeviceDelivery
 		v = verdict{stateSent, "The subscription has QoS 0, so the node cannot know whether the message arrived. " +
 			"The node has sent it, unless the device was far behind."}
 	}
+	v = m.considerEnd(v)
 	return DeviceDelivery{Device: p.Device, State: v.state, Detail: v.detail, Filters: c.filters}
 }
 
@@ -193,6 +223,7 @@ func (m *deliveryFacts) judgeSession(sess *storage.Session) DeviceDelivery {
 	case !isPassed:
 		v = verdict{stateWaiting, "The device is offline. Its stored session delivers the message when it reconnects."}
 	}
+	v = m.considerEnd(v)
 	d := DeviceDelivery{Device: sess.ID.Client, State: v.state, Detail: v.detail, Filters: c.filters}
 	if sess.Connected {
 		d.Node = sess.Node

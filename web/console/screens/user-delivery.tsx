@@ -78,7 +78,7 @@ function Answer(params: { room: string; seq: number; user: string }) {
 function State({ device: { device, node, state, detail, filters } }: { device: Device }) {
   const t = useTexts()
   const isOnItsWay = ['sent', 'unacknowledged', 'waiting', 'unknown'].includes(state)
-  const tone = state === 'acknowledged' ? 'good' : isOnItsWay ? 'warn' : 'bad'
+  const tone = ['read', 'acknowledged'].includes(state) ? 'good' : isOnItsWay ? 'warn' : 'bad'
   return (
     <div class={`verdict ${tone}`}>
       <Icon name={({ good: 'check', warn: 'clock', bad: 'block' } as const)[tone]} />

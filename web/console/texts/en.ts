@@ -280,6 +280,7 @@ export const en = {
     explain: 'Explain',
     hint: 'Enter a room and the seq of a message to see what each device has received.',
     states: {
+      read: 'Read',
       acknowledged: 'Delivered and acknowledged',
       sent: 'Sent at QoS 0',
       unacknowledged: 'Sent, not yet acknowledged',

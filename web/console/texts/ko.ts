@@ -273,6 +273,7 @@ export const ko: Texts = {
     explain: '조회',
     hint: '채팅방과 메시지의 seq를 입력하면 기기별 수신 상태를 보여 줍니다.',
     states: {
+      read: '읽음',
       acknowledged: '전달 및 수신 확인됨',
       sent: 'QoS 0으로 전송됨',
       unacknowledged: '전송됨, 수신 확인 대기 중',
