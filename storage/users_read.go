@@ -1,6 +1,8 @@
 package storage
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -131,4 +133,18 @@ func (s *Store) UserIDs(ns, after string, limit int) (users []string, err error)
 		return len(users) < limit
 	}))
 	return users, err
+}
+
+// CountPasswords returns how many active users with a stored password match. It reads all users, with rests.
+func (s *Store) CountPasswords(ctx context.Context, matches func(ns, user string) bool) (n int64, err error) {
+	err = s.pagesWithRests(prefixUser, func(_ pebble.Reader, k, v []byte) (func() bool, error) {
+		var rec userRecord
+		names, err := splitNames(k, 1)
+		err = cmp.Or(err, decodeRecord(v, &rec), ctx.Err())
+		if err == nil && rec.Hash != "" && rec.InactiveReason() == "" && matches(names[0], names[1]) {
+			n++
+		}
+		return nil, err
+	})
+	return n, err
 }

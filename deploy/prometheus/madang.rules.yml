@@ -73,6 +73,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The SSO provider does not confirm users. The log of the leader has the reason.
+      - alert: MadangPasswordsSuspended
+        expr: madang_alert{name="passwords_suspended"} == 1
+        labels: {severity: warning}
+        annotations:
+          summary: Some accounts have only a password, which single sign-on has suspended.
       - alert: MadangLogFailing
         expr: madang_alert{name="log_failing"} == 1
         labels: {severity: warning}

@@ -396,8 +396,8 @@ func (c *Chain) Recheck(id Identity) (Identity, error) {
 		}
 		return current, nil
 	case MethodPassword, MethodLogin:
-		if !c.exists(id) {
-			return Identity{}, errUserGone()
+		if refusal := c.refusePassword(id); refusal != nil {
+			return Identity{}, refusal
 		}
 		// Tokens end by the log instead: they may come from a node whose file has another hash of the same password.
 		if id.Method == MethodPassword && id.Password != c.filePassword(id.Login()) {
@@ -410,15 +410,6 @@ func (c *Chain) Recheck(id Identity) (Identity, error) {
 		return id, nil // a token is valid until it expires; a guest has no roles
 	}
 	return c.withRoles(id), nil
-}
-
-// exists reports whether the user can currently log in with a password.
-func (c *Chain) exists(id Identity) bool {
-	if c.cfg.Trust || c.files.Load().users.has(id.Login()) {
-		return true
-	}
-	u, refusal := c.account(id.Namespace, id.User)
-	return refusal != nil || u != nil && u.Hash != "" && u.InactiveReason() == ""
 }
 
 func errUserGone() *Refusal { return unauthenticated("this user does not exist any more") }

@@ -71,6 +71,8 @@ type Config struct {
 	JWT              JWTConfig
 	SSOIssuer        string       // auth.oidc.issuer; "" = no single sign-on
 	SSORequired      Rules        // auth.oidc.required_claims, which also apply to that issuer's tokens
+	SSOOnly          bool         // stored passwords are suspended where single sign-on serves
+	PasswordUsers    []string     // logins that SSOOnly exempts
 	DefaultNamespace string       // default "chat"
 	Admins           []string     // logins that are admin of their namespace, except by a JWT of another issuer
 	Auditors         []string     // logins that are auditor of their namespace, likewise

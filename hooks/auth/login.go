@@ -71,6 +71,9 @@ func (c *Chain) storedPassword(ctx context.Context, check loginCheck, l hooks.Lo
 	if c.currentPassword(l.User) != checked {
 		return Identity{}, errWrongPassword()
 	}
+	if refusal := c.refusePassword(id); refusal != nil {
+		return Identity{}, refusal
+	}
 	return id, nil
 }
 

@@ -188,6 +188,9 @@ func (c *Chain) Renew(
 		if !known {
 			return "", time.Time{}, hasEnded()
 		}
+		if refusal := c.refusePassword(id); refusal != nil {
+			return "", time.Time{}, refusal
+		}
 	}
 	r := c.renewal(id, secret, hash)
 	if !c.cfg.Trust {

@@ -95,7 +95,7 @@ func (c *Chain) standingOf(ns, user string, l *command.Login) standing {
 	}
 	switch id.Method {
 	case MethodLogin, MethodPassword, MethodTrust:
-		return onlyIf(valid, c.exists(id) && c.hasPasswordOfSameKind(&id))
+		return onlyIf(valid, c.refusePassword(id) == nil && c.hasPasswordOfSameKind(&id))
 	case MethodOIDC:
 		_, refusal = c.checkSSO(id)
 		return onlyIf(valid, refusal == nil)
@@ -159,8 +159,10 @@ func (c *Chain) IsLockedOut(ns, user string) bool {
 	switch {
 	case u.InactiveReason() != "":
 		return true
-	case c.exists(id):
+	case c.refusePassword(id) == nil:
 		return false
+	case u.Hash != "": // Single sign-on has replaced the password.
+		return !c.cfg.JWT.keys() && !c.hasHook()
 	case u.SSO.HasLogins():
 		_, refusal = c.checkSSO(id)
 		return refusal != nil && (c.cfg.SSOIssuer != "" || c.cfg.JWT.Issuer != u.SSO.Issuer)

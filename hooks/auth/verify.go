@@ -150,8 +150,12 @@ func (c *Chain) identifyOwn(p claims) (Identity, *Refusal) {
 			id.Method, id.AdminByHook = MethodHook, p["adm"] == true && (c.cfg.Hook != nil || c.cfg.RemoteAdmins)
 			issued, _ := p.seconds("iat")
 			id.Claims = newClaims(id.Name, "", issued, expires)
-		case via == MethodHook, via == MethodTrust && !c.cfg.Trust, !c.exists(id):
+		case via == MethodHook, via == MethodTrust && !c.cfg.Trust:
 			return Identity{}, c.markRevoked(errUserGone(), id)
+		default:
+			if refusal := c.refusePassword(id); refusal != nil {
+				return Identity{}, c.markRevoked(refusal, id)
+			}
 		}
 		return c.withRoles(id), nil
 	}

@@ -28,6 +28,7 @@ const (
 	WebhookFailing      = "webhook_failing"
 	PushFailing         = "push_failing"
 	SSOFailing          = "sso_failing"
+	PasswordsSuspended  = "passwords_suspended"
 	RetentionWaiting    = "retention_waiting"
 	CertificateExpiring = "certificate_expiring"
 	ClockSuspect        = "clock_suspect"
@@ -94,6 +95,7 @@ var rules = map[string]rule{
 	WebhookFailing:      {isShared: true, remedy: "systemctl reload madang"},
 	PushFailing:         {isShared: true, remedy: readLog},
 	SSOFailing:          {isShared: true, remedy: readLog},
+	PasswordsSuspended:  {isShared: true, remedy: "madang config --check --config /etc/madang/madang.yaml"},
 	RetentionWaiting:    {isShared: true, remedy: "madang retention show"},
 	BackupLags:          {remedy: readLog},
 	DiskLow:             {remedy: "df -h"},

@@ -11,36 +11,37 @@ import (
 
 // Facts is the state of a node from which its faults follow. A node reads it from memory.
 type Facts struct {
-	Members         []string  // names of the nodes of the cluster
-	LeaderLost      time.Time // zero = a leader is known
-	IsStarting      bool      // the node has not been ready since its start
-	Applied         uint64    // index of the newest applied raft entry
-	OthersApplied   uint64    // the highest such index of the other nodes
-	ForeignSeeds    []string  // These nodes of cluster.join belong to another cluster.
-	Behind          error     // It says why the node makes no progress.
-	DataDir         string
-	IsDiskLow       bool
-	IsDiskSlow      bool
-	IsDiskStalled   bool
-	IsMemoryLow     bool
-	FailingWebhooks map[string]string // last error by name; only the leader has any
-	FailingPushes   map[string]string // the same for push providers
-	SSOFailure      string            // last error of a refresh at the OpenID provider; only the leader has one
-	RetentionLoss   string            // what the waiting rules of retention will delete; only the leader knows it
-	Certificates    []string          // one sentence for each certificate that has expired or expires soon
-	HasKeySet       bool              // auth.jwt.jwks_url is set
-	KeysFetched     time.Time         // zero = never
-	ClockFault      string            // It says why an operator should check the clocks.
-	ReloadError     error
-	LogError        error         // why the log takes no lines
-	BackupLag       time.Duration // of the continuous backup; a follower has one only if the leader writes none
-	IsBackupRefused bool          // BackupError says what the operator must do
-	BackupError     error         // its cause
-	HasData         bool          // the cluster has something to lose; only needed before the first backup
-	Refused         Refusals
-	WritersWaited   time.Duration // total time during which messages have waited for space in the log
-	LimitsReached   []string      // keys of the limits that have held back ordinary users within RefusalMemory
-	Panics          uint64        // recovered since the process started
+	Members            []string  // names of the nodes of the cluster
+	LeaderLost         time.Time // zero = a leader is known
+	IsStarting         bool      // the node has not been ready since its start
+	Applied            uint64    // index of the newest applied raft entry
+	OthersApplied      uint64    // the highest such index of the other nodes
+	ForeignSeeds       []string  // These nodes of cluster.join belong to another cluster.
+	Behind             error     // It says why the node makes no progress.
+	DataDir            string
+	IsDiskLow          bool
+	IsDiskSlow         bool
+	IsDiskStalled      bool
+	IsMemoryLow        bool
+	FailingWebhooks    map[string]string // last error by name; only the leader has any
+	FailingPushes      map[string]string // the same for push providers
+	SSOFailure         string            // last error of a refresh at the OpenID provider; only the leader has one
+	SuspendedPasswords int64             // accounts that cannot log in until they are linked to single sign-on
+	RetentionLoss      string            // what the waiting rules of retention will delete; only the leader knows it
+	Certificates       []string          // one sentence for each certificate that has expired or expires soon
+	HasKeySet          bool              // auth.jwt.jwks_url is set
+	KeysFetched        time.Time         // zero = never
+	ClockFault         string            // It says why an operator should check the clocks.
+	ReloadError        error
+	LogError           error         // why the log takes no lines
+	BackupLag          time.Duration // of the continuous backup; a follower has one only if the leader writes none
+	IsBackupRefused    bool          // BackupError says what the operator must do
+	BackupError        error         // its cause
+	HasData            bool          // the cluster has something to lose; only needed before the first backup
+	Refused            Refusals
+	WritersWaited      time.Duration // total time during which messages have waited for space in the log
+	LimitsReached      []string      // keys of the limits that have held back ordinary users within RefusalMemory
+	Panics             uint64        // recovered since the process started
 }
 
 // takesWrites reports whether the node knows a leader and makes progress.
@@ -150,6 +151,13 @@ func (m *Monitor) serviceFaultsLocked(facts *Facts, now time.Time) (faults []*fa
 		faults = append(faults, &fault{
 			name: RetentionWaiting,
 			text: "A stricter retention will delete " + facts.RetentionLoss + ". Withdraw it if that is a mistake.",
+		})
+	}
+	if n := facts.SuspendedPasswords; n > 0 {
+		faults = append(faults, &fault{
+			name: PasswordsSuspended,
+			text: fmt.Sprintf("%d accounts have only a password, which auth.oidc.password_form suspends. Send each user a "+
+				"password link, disable the account, or add it to auth.oidc.password_users.", n),
 		})
 	}
 	if facts.SSOFailure != "" {

@@ -83,6 +83,7 @@ func (a *App) alertFacts() alert.Facts {
 	f.FailingPushes = a.pushSender.Failing()
 	f.LogError = a.events.OutputFault()
 	f.SSOFailure = a.sso.Failing()
+	f.SuspendedPasswords = a.usage.suspendedPasswords.Load()
 	f.RetentionLoss = a.waitingRetentions()
 	f.IsMemoryLow = a.memory.isAlerting.Load()
 	f.IsDiskSlow = a.node.IsDiskSlow()

@@ -339,6 +339,7 @@ func (a *App) Start() {
 	a.running.Go(func() { a.passwords.Run(a.ctx, a.ready) })
 	a.runAtFloor(a.endWithdrawnKeys)
 	a.runAtFloor(a.keepGrants)
+	a.runAtFloor(a.countSuspendedPasswords)
 	a.running.Go(func() {
 		if err := a.secrets.Follow(a.ctx); err != nil {
 			a.fail(err)

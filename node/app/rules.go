@@ -76,6 +76,7 @@ func (a *App) openRules(o *Options) error {
 		RenewalTTL: c.Auth.RenewalTTL, Hook: a.custom.Login, Remote: remote, RemoteAdmins: c.Auth.HTTP.Superuser, Log: a.logOfCalls(log),
 		JWT: jwt, SSOIssuer: c.Auth.OIDC.Issuer, AwaitCleared: a.awaitCleared, MayAwaitRestore: a.mayAwaitRestore,
 		SSORequired: claimValues(c.Auth.OIDC.RequiredClaims), CatchUp: a.awaitLog, Behind: a.behind, Uses: a.store,
+		SSOOnly: c.Auth.OIDC.IsRequired(), PasswordUsers: c.Auth.OIDC.PasswordUsers,
 		Logger: a.log, WeakHashes: o.WeakHashes, GuestHook: a.custom.Guest,
 		Tenants: a.store, OnlyCreated: c.Auth.Namespaces == "created",
 	})

@@ -23,6 +23,7 @@ const (
 // usage has the figures that cost too much to measure for each request.
 type usage struct {
 	diskFree, diskTotal, storeBytes atomic.Uint64
+	suspendedPasswords              atomic.Int64
 
 	counts atomic.Pointer[storeCounts]
 	scans  chan chan struct{} // requests for a scan, each closed when it ends
@@ -129,4 +130,15 @@ func memoryBytes() uint64 {
 	s := []metrics.Sample{{Name: "/memory/classes/total:bytes"}, {Name: "/memory/classes/heap/released:bytes"}}
 	metrics.Read(s)
 	return s[0].Value.Uint64() - s[1].Value.Uint64()
+}
+
+// countSuspendedPasswords keeps the count for the alert passwords_suspended.
+func (a *App) countSuspendedPasswords() {
+	for isRunning := a.cfg.Auth.OIDC.IsRequired(); isRunning; isRunning = clock.Sleep(a.ctx, 5*time.Minute) {
+		if n, err := a.store.CountPasswords(a.ctx, a.auth.SuspendsPassword); err == nil {
+			a.usage.suspendedPasswords.Store(n)
+		} else if a.ctx.Err() == nil {
+			a.log.Warn("cannot count the suspended passwords", "err", err)
+		}
+	}
 }

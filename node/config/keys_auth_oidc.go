@@ -22,9 +22,13 @@ type OIDC struct {
 	RequiredClaims   []string // NAME=VALUE
 	AdminClaims      []string // NAME=VALUE
 	PasswordForm     bool
+	PasswordUsers    []string
 	RefreshInterval  time.Duration
 	CAFile           string
 }
+
+// IsRequired reports whether single sign-on replaces stored passwords.
+func (o *OIDC) IsRequired() bool { return o.Issuer != "" && !o.PasswordForm }
 
 // authOIDCKeys returns the keys under auth.oidc.
 func authOIDCKeys() []*Key {
@@ -59,7 +63,11 @@ func authOIDCKeys() []*Key {
 		},
 		{
 			Name: "auth.oidc.password_form", Default: "true", field: func(c *Config) any { return &o(c).PasswordForm },
-			Doc: "Show the password form beside single sign-on. Passwords keep working in the API and the commands.",
+			Doc: "Offer passwords beside single sign-on. false [suspends stored passwords](../operate/sso.md#require-single-sign-on).",
+		},
+		{
+			Name: "auth.oidc.password_users", field: func(c *Config) any { return &o(c).PasswordUsers },
+			Doc: "Users, such as bots, who keep their stored password if password_form is false, as `user` or `desk/user`.",
 		},
 		{
 			Name: "auth.oidc.scopes", field: func(c *Config) any { return &o(c).Scopes },

@@ -51,6 +51,10 @@ func (c *Config) Warnings() []string {
 	if !c.Auth.Trust && !c.Auth.Configured() {
 		w = append(w, "nobody can log in: neither auth.users_file nor a key in auth.jwt is set")
 	}
+	if o := &c.Auth.OIDC; o.IsRequired() && c.Source("auth.oidc.password_users") == (Source{}) {
+		w = append(w, "auth.oidc.password_form: false suspends the stored passwords of all users but admins and auditors; "+
+			"list your bots in auth.oidc.password_users, or set that to []")
+	}
 	return w
 }
 

@@ -159,6 +159,7 @@ export const en = {
     node_lags: 'Node lags behind',
     push_failing: 'Push is failing',
     retention_waiting: 'A stricter retention will delete entries',
+    passwords_suspended: 'Some accounts cannot log in',
     sso_failing: 'Single sign-on is failing',
     webhook_failing: 'Webhook is failing',
     certificate_expiring: 'Certificate expires soon',

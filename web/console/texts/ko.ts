@@ -153,6 +153,7 @@ export const ko: Texts = {
     node_lags: '노드 복제 지연',
     push_failing: '푸시 전송 실패',
     retention_waiting: '더 엄격한 보존 정책으로 기록 삭제 예정',
+    passwords_suspended: '로그인할 수 없는 계정 있음',
     sso_failing: 'SSO 확인 실패',
     webhook_failing: '웹훅 전송 실패',
     certificate_expiring: '인증서 만료 임박',
