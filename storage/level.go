@@ -99,7 +99,7 @@ func (t *tx) raiseLevel(c *command.RaiseLevel) command.Result {
 	}
 	t.level = c.Level
 	t.setUncached([]byte(keyLevel), encodeLevel(t.level))
-	if begins(since.Retention) {
+	if begins(since.Retention) || begins(since.WaitingSettings) {
 		t.changed.Retention = true
 	}
 	if begins(since.ClusterIdentity) {

@@ -27,8 +27,9 @@ type Rules struct {
 	StreamWriters  []string     `cbor:"11,keyasint,omitempty"`
 	EditWindow     int64        `cbor:"12,keyasint,omitempty"` // seconds for an author's changes; 0 = no limit
 
-	Tenant    *Tenant          `cbor:"171,keyasint,omitempty"` // Store.Tenant reads it.
-	Retention *retentionRecord `cbor:"170,keyasint,omitempty"` // Retentions reads it.
+	Tenant    *Tenant           `cbor:"171,keyasint,omitempty"` // Store.Tenant reads it.
+	Retention *retentionRecord  `cbor:"170,keyasint,omitempty"` // Retentions reads it.
+	Settings  []retentionRecord `cbor:"172,keyasint,omitempty"` // only beside the default retention; since level 9
 }
 
 // rulesByNamespace has the rules of all namespaces that have changed one. A batch that changes rules replaces the whole map.

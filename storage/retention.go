@@ -2,10 +2,12 @@ package storage
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // From level 8 on, retention is a stored rule. A namespace has its own, or follows the default, which the leader
@@ -24,6 +26,8 @@ type retentionRecord struct {
 	Rule    *command.Retention `cbor:"1,keyasint,omitempty"` // nil = follows the default, or is no default yet
 	Waiting *WaitingRetention  `cbor:"2,keyasint,omitempty"`
 	Changes uint64             `cbor:"3,keyasint,omitempty"` // of all namespaces; only the default counts them
+
+	Setting string `cbor:"4,keyasint,omitempty"` // its name, in Rules.Settings
 }
 
 // WaitingRetention is a rule that is not in force yet.
@@ -33,7 +37,8 @@ type WaitingRetention struct {
 	Due  int64              `cbor:"3,keyasint"`           // log time at which the wait ends
 }
 
-// Retentions is a snapshot of all rules of retention. In its methods, the namespace "" stands for the default.
+// Retentions is a snapshot of all rules of retention. In its methods, the namespace "" stands for the default,
+// and a name such as command.BackupSetting for that setting.
 type Retentions struct{ all *rulesByNamespace }
 
 // Retentions returns the present rules. It takes no lock and never reads the disk.
@@ -42,6 +47,11 @@ func (s *Store) Retentions() Retentions { return Retentions{s.rules.Load()} }
 func (r Retentions) record(ns string) retentionRecord {
 	if stored := r.all.of(ns).Retention; stored != nil {
 		return *stored
+	}
+	for _, rec := range r.all.of("").Settings {
+		if rec.Setting == ns {
+			return rec
+		}
 	}
 	return retentionRecord{}
 }
@@ -57,13 +67,12 @@ func (r Retentions) Waiting(ns string) *WaitingRetention { return r.record(ns).W
 
 // AllWaiting returns the namespaces that have a waiting rule, in byte order.
 func (r Retentions) AllWaiting() (names []string) {
-	for ns := range *r.all {
-		if r.Waiting(ns) != nil {
-			names = append(names, ns)
-		}
+	for _, rec := range r.all.of("").Settings {
+		names = append(names, rec.Setting)
 	}
+	names = slices.AppendSeq(names, maps.Keys(*r.all))
 	slices.Sort(names)
-	return names
+	return slices.DeleteFunc(names, func(ns string) bool { return r.Waiting(ns) == nil })
 }
 
 // Settled returns the rule of a namespace without regard to waiting ones.
@@ -99,25 +108,29 @@ func (t *tx) setRetention(c *command.SetRetention) command.Result {
 		return command.Result{Outcome: command.Forbidden, Detail: "only admins can change the retention"}
 	}
 	all := Retentions{t.rules}
-	rec, next := all.record(c.NS), all.Resolve(c.Rule)
-	switch isAtOnce := c.AtOnce && (c.NS != "" || all.record("").Rule == nil); {
-	case isAtOnce, isSameRule(c.Rule, rec.Rule), all.Settled(c.NS).Mildest(next) == next:
+	if c.Setting != "" && !t.has(since.WaitingSettings) {
+		return refused("the cluster cannot store this setting yet; upgrade all of its nodes")
+	}
+	subject := cmp.Or(c.Setting, c.NS)
+	rec, next := all.record(subject), all.Resolve(c.Rule)
+	switch isAtOnce := (c.AtOnce || c.Setting != "") && (c.NS != "" || rec.Rule == nil); {
+	case isAtOnce, isSameRule(c.Rule, rec.Rule), all.Settled(subject).Mildest(next) == next:
 		rec.Rule, rec.Waiting = c.Rule, nil
 	case rec.Waiting != nil && isSameRule(c.Rule, rec.Waiting.Rule): // A retry does not restart the wait.
 		return command.Result{Present: true}.WithVersion(all.Changes())
 	default:
 		rec.Waiting = &WaitingRetention{ID: all.Changes() + 1, Rule: c.Rule, Due: t.now + RetentionWait.Milliseconds()}
 		if c.NS == "" {
-			rec.Rule = new(all.Settled(""))
+			rec.Rule = new(all.Settled(subject))
 		}
 	}
-	return t.changeRetention(c.NS, rec)
+	return t.changeRetention(subject, rec)
 }
 
 func isSameRule(a, b *command.Retention) bool { return a == b || (a != nil && b != nil && *a == *b) }
 
 func (t *tx) endRetentionWait(c *command.EndRetentionWait) command.Result {
-	rec := Retentions{t.rules}.record(c.NS)
+	rec := Retentions{t.rules}.record(cmp.Or(c.Setting, c.NS))
 	switch {
 	case !c.By.Admin:
 		return command.Result{Outcome: command.Forbidden, Detail: "only admins can change the retention"}
@@ -127,7 +140,7 @@ func (t *tx) endRetentionWait(c *command.EndRetentionWait) command.Result {
 		rec.Rule = rec.Waiting.Rule
 	}
 	rec.Waiting = nil
-	return t.changeRetention(c.NS, rec)
+	return t.changeRetention(cmp.Or(c.Setting, c.NS), rec)
 }
 
 // changeRetention stores a record, and counts the change.
@@ -141,9 +154,17 @@ func (t *tx) changeRetention(ns string, rec retentionRecord) command.Result {
 }
 
 func (t *tx) storeRetention(ns string, rec retentionRecord) {
-	rules := *t.rules.of(ns)
-	rules.Retention = &rec
-	t.storeRules(ns, &rules)
+	if !command.IsSetting(ns) {
+		rules := *t.rules.of(ns)
+		rules.Retention = &rec
+		t.storeRules(ns, &rules)
+		return
+	}
+	rules := *t.rules.of("")
+	rec.Setting = ns
+	others := slices.DeleteFunc(slices.Clone(rules.Settings), func(r retentionRecord) bool { return r.Setting == ns })
+	rules.Settings = append(others, rec)
+	t.storeRules("", &rules)
 }
 
 // restartRetentionWaits gives each waiting rule its whole wait again. Otherwise a restore that should undo the

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"sort"
+	"strings"
 
 	"github.com/cockroachdb/pebble/v2"
 
@@ -58,6 +59,9 @@ func (s *Store) searchEntries(k RoomKey, h Head, from int, f func(*Entry) bool) 
 // For the namespace "", it counts in all namespaces that follow the default. It reads the head of each room.
 func (s *Store) CountLoss(ctx context.Context, ns string, rule command.Retention, now int64) (uint64, error) {
 	all := s.Retentions()
+	if command.IsSetting(ns) {
+		return s.countErased(ctx, ns, rule, now)
+	}
 	return s.sumOfRooms(ctx, ns, rule, now, func(k RoomKey, h Head) (int, error) {
 		if ns == "" && all.HasRule(k.NS) {
 			return 0, nil
@@ -65,6 +69,20 @@ func (s *Store) CountLoss(ctx context.Context, ns string, rule command.Retention
 		before, beforeErr := s.Excess(k, h, all.InForce(k.NS), now)
 		after, err := s.Excess(k, h, rule, now)
 		return max(after-before, 0), cmp.Or(beforeErr, err)
+	})
+}
+
+// countErased is CountLoss for a setting: the entries of the conversations that the keep of a desk would erase.
+func (s *Store) countErased(ctx context.Context, setting string, rule command.Retention, now int64) (uint64, error) {
+	ns, isDesk := strings.CutPrefix(setting, command.DeskSetting)
+	if !isDesk {
+		return 0, nil
+	}
+	return s.sumOfRooms(ctx, ns, rule, now, func(k RoomKey, h Head) (int, error) {
+		if strings.HasPrefix(k.Room, command.TalkPrefix) && h.SaidTS+rule.Age.Milliseconds() <= now {
+			return int(h.Kept()), nil
+		}
+		return 0, nil
 	})
 }
 

@@ -141,7 +141,7 @@ func (s *Store) CountPasswords(ctx context.Context, matches func(ns, user string
 		var rec userRecord
 		names, err := splitNames(k, 1)
 		err = cmp.Or(err, decodeRecord(v, &rec), ctx.Err())
-		if err == nil && rec.Hash != "" && rec.InactiveReason() == "" && matches(names[0], names[1]) {
+		if err == nil && rec.Hash != "" && !rec.Disabled && matches(names[0], names[1]) {
 			n++
 		}
 		return nil, err

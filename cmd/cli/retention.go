@@ -92,11 +92,15 @@ func (c *retentionClient) run(cmd *cobra.Command, method, path string, body any)
 	for _, w := range state.Waiting {
 		undo := "madang retention withdraw"
 		if w.Scope == "default" {
-			undo = "correct rooms.retention on any voter, and restart that node"
+			undo = "correct " + cmp.Or(w.Setting, "rooms.retention") + " on any voter, and restart that node"
 		}
-		fmt.Fprintf(&text, "\nwaiting: %s, which will delete %d entries at %s\n"+
+		loss := fmt.Sprint(w.Entries, " entries")
+		if w.Setting == "backup.retention" {
+			loss = "older parts of the backup"
+		}
+		fmt.Fprintf(&text, "\nwaiting: %s, which will delete %s at %s\n"+
 			"  to delete them now: madang retention confirm %d\n  to keep them: %s",
-			describeRetention(w.Rule), w.Entries, time.UnixMilli(w.At).UTC().Format(time.RFC3339), w.ID, undo)
+			describeRetention(w.Rule), loss, time.UnixMilli(w.At).UTC().Format(time.RFC3339), w.ID, undo)
 	}
 	_, err := io.WriteString(cmd.OutOrStdout(), text.String()+"\n")
 	return err

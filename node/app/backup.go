@@ -15,6 +15,7 @@ import (
 	"github.com/madang-chat/madang/internal/textfile"
 	"github.com/madang-chat/madang/node/backup"
 	"github.com/madang-chat/madang/node/config"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 // backupStopTimeout limits the wait for a network file system, whose calls cannot be cancelled.
@@ -64,7 +65,7 @@ func (a *App) openBackup(o *Options) error {
 		Target: target, Retention: a.cfg.Backup.Retention, Node: a.node, Store: a.store, FS: cmp.Or(o.FS, vfs.Default),
 		Log: a.proposer(), Files: a.archive(), Version: a.version, Logger: a.log.With("component", "backup"), OnBase: a.alerts.RecordBackup,
 		Interval: a.cfg.Backup.Interval, URL: a.cfg.Backup.URL,
-		PruneAge: a.mildestAge(backupSetting, a.cfg.Backup.Retention),
+		PruneAge: a.ageInForce(command.BackupSetting),
 	}
 	a.metrics.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "madang_backup_lag_seconds",

@@ -1,6 +1,9 @@
 package app
 
 import (
+	"maps"
+	"slices"
+
 	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/leader"
 )
@@ -9,8 +12,9 @@ import (
 func (a *App) newDuties() *leader.Duties {
 	d := &leader.Duties{
 		Store: a.store, Log: a.commands(), Cluster: a.node, Logger: a.log.With("component", "duties"),
-		OfVoters:       func() (leader.Retention, bool, error) { return a.ofVoters(roomsSetting, roomsRetention(a.cfg)) },
-		PlainRetention: func() leader.Retention { return a.mildest(plainSetting, plainRetention(a.cfg)) },
+		OfVoters:       func(setting string) (leader.Retention, bool, error) { return a.ofVoters(declaredName(setting)) },
+		Settings:       slices.Sorted(maps.Keys(waitingSettings(a.cfg))),
+		PlainRetention: func() leader.Retention { return a.mildest(plainSetting) },
 		Dedupe:         a.dedupe,
 		IsLoginValid:   a.auth.IsLoginValid,
 	}

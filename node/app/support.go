@@ -9,6 +9,7 @@ import (
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/node/config"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 // deskNames returns the namespaces that have a support desk.
@@ -68,9 +69,9 @@ func (a *App) visitorRows() []*rpc.Call {
 
 // startDeskJobs starts the job of each support desk. A node without a desk starts nothing.
 func (a *App) startDeskJobs() {
-	for i, d := range *a.desks.Load() {
+	for _, d := range *a.desks.Load() {
 		job := &support.Job{Desk: d, Store: a.store, Log: a.commands(), Leader: a.node, Logger: a.log.With("component", "support")}
-		job.Keep = a.mildestAge(deskSetting+d.Namespace, a.cfg.Support[i].Keep)
+		job.Keep = a.ageInForce(command.DeskSetting + d.Namespace)
 		job.Mailer = support.Mailer{
 			IsEnabled: a.hasMail, Send: a.sendMail, PagesURL: a.pagesURL(), ClusterKey: a.secrets.HashKey,
 			Token: a.auth.VisitorToken,

@@ -17,6 +17,9 @@ var (
 // ParseAge is ParseDuration for an age after which data is deleted. It refuses a lone m, which people take for months.
 func ParseAge(text string) (time.Duration, error) {
 	d, err := ParseDuration(text)
+	if err != nil && onlyDigits.MatchString(text) {
+		return 0, fmt.Errorf("%s needs a unit, such as %[1]sd for days", text)
+	}
 	if d > 0 && onlyMinutes.MatchString(text) {
 		return 0, fmt.Errorf("%s would be minutes, not months; write %.0fd for months, or 0h%[1]s for minutes",
 			text, d.Minutes()*30)

@@ -5,6 +5,8 @@ package retention
 import (
 	"cmp"
 	"context"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/madang-chat/madang/chat/calls"
@@ -61,6 +63,7 @@ type RetentionState struct {
 type WaitingRetention struct {
 	ID      uint64        `json:"id" doc:"for retention.confirm"`
 	Scope   string        `json:"scope" enum:"namespace,default" doc:"default: it comes from the configuration"`
+	Setting string        `json:"setting,omitempty" doc:"with the scope default: the setting that has changed"`
 	Rule    RetentionRule `json:"rule" doc:"what each room will keep"`
 	At      int64         `json:"at" doc:"when the wait ends, in ms since the epoch"`
 	Entries uint64        `json:"entries" doc:"to be deleted; a cluster admin sees the total for a default"`
@@ -78,6 +81,17 @@ type RetentionInput struct {
 // RetentionConfirmInput are the params of retention.confirm.
 type RetentionConfirmInput struct {
 	ID uint64 `json:"id" doc:"of the waiting rule, from retention.get"`
+}
+
+// SettingOf names the configuration of a setting that waits, or with "" that of the default.
+func SettingOf(subject string) string {
+	if ns, isDesk := strings.CutPrefix(subject, command.DeskSetting); isDesk {
+		return "the keep of desk " + ns
+	}
+	if subject == command.BackupSetting {
+		return "backup.retention"
+	}
+	return "rooms.retention"
 }
 
 func show(r command.Retention) RetentionRule {
@@ -129,25 +143,25 @@ func (c *Calls) get(ctx context.Context, id auth.Identity, _ struct{}) (Retentio
 	}
 	all, ns := c.Store.Retentions(), id.Namespace
 	out := RetentionState{Rule: show(all.InForce(ns)), IsDefault: !all.HasRule(ns), Waiting: []WaitingRetention{}}
-	add := func(scope, of, countIn string) error {
+	for _, of := range all.AllWaiting() {
 		w := all.Waiting(of)
-		if w == nil {
-			return nil
+		shown, countIn := WaitingRetention{ID: w.ID, Scope: "namespace", Rule: show(all.Wanted(of)), At: w.Due}, of
+		switch {
+		case of == ns:
+		case of == command.DeskSetting+ns, ns == topic.DefaultNamespace && (of == "" || command.IsSetting(of)):
+			shown.Scope, shown.Setting = "default", SettingOf(of)
+		case of == "" && out.IsDefault: // A tenant learns nothing about other namespaces.
+			shown.Scope, shown.Setting, countIn = "default", SettingOf(of), ns
+		default:
+			continue
 		}
-		entries, err := c.Store.CountLoss(ctx, countIn, all.Wanted(of), c.Store.Now())
-		out.Waiting = append(out.Waiting, WaitingRetention{w.ID, scope, show(all.Wanted(of)), w.Due, entries})
-		return err
+		var err error
+		if shown.Entries, err = c.Store.CountLoss(ctx, countIn, all.Wanted(of), c.Store.Now()); err != nil {
+			return RetentionState{}, c.Calls.StoreError(err)
+		}
+		out.Waiting = append(out.Waiting, shown)
 	}
-	err := add("namespace", ns, ns)
-	switch {
-	case ns == topic.DefaultNamespace:
-		err = cmp.Or(err, add("default", "", ""))
-	case out.IsDefault: // A tenant learns nothing about other namespaces.
-		err = cmp.Or(err, add("default", "", ns))
-	}
-	if err != nil {
-		return RetentionState{}, c.Calls.StoreError(err)
-	}
+	slices.Reverse(out.Waiting) // The namespace's own rule comes first.
 	return out, nil
 }
 
@@ -185,15 +199,17 @@ func (c *Calls) confirm(ctx context.Context, id auth.Identity, in RetentionConfi
 	if err != nil {
 		return RetentionState{}, err
 	}
-	cmd := &command.EndRetentionWait{NS: id.Namespace, By: calls.ActorOf(id), ID: in.ID}
-	if w := all.Waiting(""); w != nil && w.ID == in.ID {
-		if id.Namespace != topic.DefaultNamespace {
-			return RetentionState{}, problem.New(problem.Forbidden, "This retention is the default of the cluster, which "+
-				"only admins of the default namespace can confirm. Set a rule for your namespace instead.")
+	subject := id.Namespace
+	for _, of := range all.AllWaiting() {
+		if all.Waiting(of).ID == in.ID && (of == "" || command.IsSetting(of)) {
+			subject = of
 		}
-		cmd.NS = ""
 	}
-	return c.commit(ctx, id, cmd)
+	if subject != id.Namespace && id.Namespace != topic.DefaultNamespace {
+		return RetentionState{}, problem.New(problem.Forbidden, "This retention is the default of the cluster, which "+
+			"only admins of the default namespace can confirm. Set a rule for your namespace instead.")
+	}
+	return c.commit(ctx, id, command.EndWaitOf(subject, in.ID, calls.ActorOf(id)))
 }
 
 func (c *Calls) withdraw(ctx context.Context, id auth.Identity, _ struct{}) (RetentionState, error) {

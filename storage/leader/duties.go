@@ -25,9 +25,10 @@ type Duties struct {
 	Store   *storage.Store
 	Log     command.Log
 	Cluster Cluster
-	// OfVoters returns the mildest retention that the voters have configured, and whether all of them are known.
-	// nil = the stored default stays as it is.
-	OfVoters func() (_ Retention, isComplete bool, _ error)
+	// OfVoters returns the mildest value of the voters for one of Settings, or with "" for the default retention, and
+	// whether all of them are known. nil = the stored values stay as they are.
+	OfVoters func(setting string) (_ Retention, isComplete bool, _ error)
+	Settings []string // that this node has, such as command.BackupSetting
 	// PlainRetention returns the limits for the log of plain topics, by Age and Bytes. nil = none.
 	PlainRetention func() Retention
 	// Dedupe returns how long cids are kept at least, and for how many of the newest entries of a room. nil = for ever.

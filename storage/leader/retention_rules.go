@@ -6,6 +6,7 @@ import (
 
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // recountEvery limits the scans for one waiting rule.
@@ -17,7 +18,7 @@ var theLeader = command.Actor{Admin: true}
 type Loss struct {
 	storage.WaitingRetention
 
-	NS        string // "" = the default
+	NS        string // "" = the default; can be a setting
 	Entries   uint64
 	countedAt int64
 }
@@ -32,11 +33,13 @@ func (d *Duties) Losses() []Loss {
 
 // keepRetentionRules keeps the default in step with the voters, and ends the waits that are over or needless.
 func (d *Duties) keepRetentionRules(ctx context.Context) time.Duration {
-	d.report(ctx, "store the default retention", d.storeDefault(ctx))
+	for _, setting := range append([]string{""}, d.Settings...) {
+		d.report(ctx, "store the configured retention", d.storeConfigured(ctx, setting))
+	}
 	all := d.Store.Retentions()
 	var losses []Loss
 	for _, ns := range all.AllWaiting() {
-		if p := d.Store.Placement(ns); ns != "" && p.IsGone() {
+		if p := d.Store.Placement(ns); ns != "" && !command.IsSetting(ns) && p.IsGone() {
 			continue
 		}
 		loss, err := d.countLoss(ctx, all, ns)
@@ -44,14 +47,15 @@ func (d *Duties) keepRetentionRules(ctx context.Context) time.Duration {
 			d.report(ctx, "count what a retention would delete", err)
 			continue
 		}
-		if loss.Entries == 0 || loss.Due <= d.Cluster.LogTime() {
-			r, ok := d.destroy(ctx, &command.EndRetentionWait{NS: ns, By: theLeader, ID: loss.ID})
+		deletes := loss.Entries > 0 || ns == command.BackupSetting // The store does not know the backup's content.
+		if !deletes || loss.Due <= d.Cluster.LogTime() {
+			r, ok := d.destroy(ctx, command.EndWaitOf(ns, loss.ID, theLeader))
 			if ok && r.Outcome == command.Done {
 				d.Logger.Info("a stricter retention is in force", "namespace", ns, "entries_to_delete", loss.Entries)
 				continue
 			}
 		}
-		if loss.Entries > 0 {
+		if deletes {
 			losses = append(losses, loss)
 		}
 	}
@@ -71,27 +75,28 @@ func (d *Duties) countLoss(ctx context.Context, all storage.Retentions, ns strin
 	return loss, err
 }
 
-// storeDefault proposes the mildest retention of the voters as the default. The first default does not wait if it has
-// been in force before the upgrade.
-func (d *Duties) storeDefault(ctx context.Context) error {
-	if d.OfVoters == nil {
+// storeConfigured proposes the mildest value of the voters for a setting, or with "" for the default. The first value
+// does not wait if it has been in force before the upgrade, which that of a setting always has.
+func (d *Duties) storeConfigured(ctx context.Context, setting string) error {
+	if d.OfVoters == nil || (setting != "" && !d.Store.Has(since.WaitingSettings)) {
 		return nil
 	}
-	rule, isComplete, err := d.OfVoters()
+	rule, isComplete, err := d.OfVoters(setting)
 	if err != nil {
 		return err
 	}
 	all := d.Store.Retentions()
-	if !isComplete { // The unknown voter may keep more, so the default can only become milder.
+	if !isComplete && setting == "" { // The unknown voter may keep more, so the default can only become milder.
 		rule = rule.Mildest(all.Wanted(""))
 	}
-	cmd := &command.SetRetention{By: theLeader, Rule: &rule}
-	switch isFirst := !all.HasRule(""); {
+	cmd := &command.SetRetention{By: theLeader, Rule: &rule, Setting: setting}
+	switch isFirst := !all.HasRule(setting); {
+	case isFirst && setting != "":
 	case isFirst && isComplete:
 		if cmd.AtOnce, err = d.Store.IsTrimmedBy(ctx, rule, d.Cluster.LogTime()); err != nil {
 			return err
 		}
-	case isFirst, rule == all.Wanted(""):
+	case isFirst, rule == all.Wanted(setting):
 		return nil
 	}
 	d.propose(ctx, cmd)
