@@ -119,12 +119,15 @@ func (c *Calls) Sync(ctx context.Context, id auth.Identity, in SyncInput) (Synce
 		}
 		out.Rooms, readable = append(out.Rooms, r), append(readable, room)
 	}
-	w := c.windowOf(nil, false, budget)
+	var w *window // One window has the budgets of all rooms.
 	for i, room := range readable {
 		if room == nil {
 			continue
 		}
-		w.room = room
+		if w == nil {
+			w = c.windowOf(room, false, budget)
+		}
+		w.room, w.view = room, c.cfg.Store.ViewOf(room)
 		live, err := w.syncRoom(&out.Rooms[i], in.Rooms[room.Key.Room], limit)
 		if err != nil {
 			return Synced{}, c.StoreError(err)
