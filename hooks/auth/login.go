@@ -71,8 +71,8 @@ func (c *Chain) storedPassword(ctx context.Context, check loginCheck, l hooks.Lo
 	if c.currentPassword(l.User) != checked {
 		return Identity{}, errWrongPassword()
 	}
-	if refusal := c.refusePassword(id); refusal != nil {
-		return Identity{}, refusal
+	if c.SuspendsPassword(id.Namespace, id.User) {
+		return Identity{}, errSuspendedPassword()
 	}
 	return id, nil
 }

@@ -13,10 +13,14 @@ func (c *Chain) refusePassword(id Identity) *Refusal {
 	case unreadable == nil && (u == nil || u.Hash == "" || u.InactiveReason() != ""):
 		return errUserGone()
 	case c.SuspendsPassword(id.Namespace, id.User):
-		return unauthenticated("this user must log in with single sign-on (auth.oidc.password_form); " +
-			"ask an admin for a link that connects the account")
+		return errSuspendedPassword()
 	}
 	return nil
+}
+
+func errSuspendedPassword() *Refusal {
+	return unauthenticated("this user must log in with single sign-on (auth.oidc.password_form); " +
+		"ask an admin for a link that connects the account")
 }
 
 // SuspendsPassword reports whether single sign-on replaces the stored password of a user. Nothing is deleted, because
