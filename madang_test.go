@@ -45,9 +45,11 @@ Config
   Dev bool
   Logger *slog.Logger
 Deletion
+  Kind string
   Namespace string
   Room string
   Seq uint64
+  Of string
   User string
   Admin bool
 DeletionHook
@@ -86,6 +88,7 @@ Message
   Type string
   Fields json.RawMessage
   Data json.RawMessage
+  Meta json.RawMessage
   SetText func(*Message, string)
   Text func(*Message) string
 MessageHook
