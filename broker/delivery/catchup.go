@@ -46,7 +46,7 @@ func (w *worker) serve(c *Subscriber) {
 	}
 	w.sendPending(c)
 	w.sendPendingUsers(c)
-	w.sendPendingRows(c)
+	w.scheduleSync(c.rowSync)
 	w.scheduleSync(c.listSync)
 	w.sendPendingSettings(c)
 	w.sendNodeState(c)

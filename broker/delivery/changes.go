@@ -59,7 +59,7 @@ func (w *worker) changed(ch *storage.Changes) {
 		w.tasks = append(w.tasks, func() { w.rowsChanged(ch) })
 	}
 	if lists := ch.Lists; len(lists) > 0 {
-		w.tasks = append(w.tasks, func() { w.listsChanged(lists) })
+		w.tasks = append(w.tasks, func() { w.listsChanged(lists...) })
 	}
 	if marks := ch.Marks; len(marks) > 0 {
 		w.tasks = append(w.tasks, func() { w.marked(marks) })
@@ -112,7 +112,6 @@ func (w *worker) reset(dispatched uint64) {
 			w.findChangedRooms(c, dispatched)
 		}
 	}
-	w.resetLists()
 	w.resetListSyncs()
 	w.resetSettings()
 	w.recheckWatchers("")

@@ -7,7 +7,6 @@ import (
 	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/broker/presence"
 	"github.com/madang-chat/madang/chat/calls"
-	"github.com/madang-chat/madang/internal/small"
 	"github.com/madang-chat/madang/protocol/limit"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/protocol/topic"
@@ -22,25 +21,26 @@ import (
 type listSyncs struct {
 	isUsed   atomic.Bool // users is not empty
 	users    index[presence.User]
-	watches  map[storage.RoomKey]small.Map[*listSync, int64] // with the time in ms before which a change waits
-	revision storage.Revision                                // all changes up to it have ended their watches
-	holds    []storage.Revision                              // see holdRevision
-	expiring map[storage.RoomKey]int64                       // see endWatchesAt
+	watches  watches
+	revision storage.Revision          // all changes up to it have ended their watches
+	holds    []storage.Revision        // see holdRevision
+	expiring map[storage.RoomKey]int64 // see endWatchesAt
 	ready    []*listSync
 	paced    []*listSync // with rooms that wait for their time
 
 	rowBuffer [inlineRows * 512]byte
 }
 
-// listSync is the state of one subscription to me/changes. Each of its rooms is either watched or due.
+// listSync is the state of one subscription to me/changes or me/rooms. Each of its rooms is either watched or due.
 type listSync struct {
-	client *Subscriber
-	rooms  []string // in byte order
-	digest uint64   // of rooms
-	token  calls.SyncToken
-	due    []dueRoom
-	dueAt  int64 // ms
-	update listUpdate
+	client  *Subscriber
+	watches watches  // of its worker and topic
+	rooms   []string // in byte order
+	digest  uint64   // of rooms
+	token   calls.SyncToken
+	due     []dueRoom
+	dueAt   int64 // ms
+	update  listUpdate
 
 	hasEnded   atomic.Bool
 	hasStarted bool
@@ -54,11 +54,18 @@ func (s *listSync) key(room string) storage.RoomKey {
 	return storage.RoomKey{NS: s.client.Session.NS, Room: room}
 }
 
+func (s *listSync) end() {
+	s.hasEnded.Store(true)
+	for _, room := range slices.Concat(s.rooms, s.update.rooms) {
+		s.unwatch(room)
+	}
+}
+
 // addListSync replaces a client's subscription to me/changes. It sends nothing before startListSync.
 func (w *worker) addListSync(c *Subscriber, token calls.SyncToken) {
 	w.endListSync(c)
 	w.unfollowRooms(c)
-	c.listSync = &listSync{client: c, token: token, isReading: true}
+	c.listSync = &listSync{client: c, watches: w.syncs.watches, token: token, isReading: true}
 	w.syncs.users.add(c.user(), c)
 	w.syncs.isUsed.Store(true)
 }
@@ -69,12 +76,7 @@ func (w *worker) endListSync(c *Subscriber) {
 		return
 	}
 	c.listSync = nil
-	s.hasEnded.Store(true)
-	for _, rooms := range [...][]string{s.rooms, s.update.rooms} {
-		for _, room := range rooms {
-			w.unwatch(s, room)
-		}
-	}
+	s.end()
 	w.syncs.users.remove(c.user(), c)
 	w.syncs.isUsed.Store(len(w.syncs.users) > 0)
 }
@@ -82,7 +84,7 @@ func (w *worker) endListSync(c *Subscriber) {
 // leaveListSync ends the subscription, and lets me/rooms deliver again.
 func (w *worker) leaveListSync(c *Subscriber) {
 	if w.endListSync(c); c.wants(topic.MeRooms) != nil {
-		w.followRooms(c)
+		w.followRooms(c, false)
 	}
 }
 
@@ -119,7 +121,7 @@ func (w *worker) startListSync(c *Subscriber) {
 		s.rooms, s.digest = list.Rooms, calls.EmptyDigest(c.Identity())
 		for _, room := range s.rooms {
 			s.digest += calls.RoomDigest(room)
-			w.watch(s, room, 0)
+			s.watch(room, 0)
 		}
 		w.findFirstUpdate(s, list)
 	})
@@ -174,5 +176,6 @@ func (w *worker) resetListSyncs() {
 	w.syncs.revision = storage.Revision{}
 	for _, c := range slices.Clone(w.clients) {
 		w.restartListSync(c)
+		w.resetList(c)
 	}
 }

@@ -12,6 +12,7 @@ import (
 const (
 	updateBytes    = 32 << 10 // of the rows in one packet, unless it has a single row
 	updateOverhead = 256      // bytes of a packet beside its rows
+	rowsPerBatch   = 128      // subscriptions that the worker serves at a time, in half a millisecond
 	inlineRows     = 4        // the worker makes so many rows of a client itself, if memory has their parts
 )
 
@@ -55,7 +56,7 @@ func (w *worker) beginUpdate(s *listSync) {
 	now := w.p.cfg.Clock.Now()
 	for i, room := range s.due {
 		s.update.rooms[i] = room.name
-		w.watch(s, room.name, now+room.interval)
+		s.watch(room.name, now+room.interval)
 	}
 	s.due = nil
 }
@@ -118,16 +119,21 @@ func (m *rowMaker) rows(s *listSync, rooms []string) (rows []syncRow, err error)
 
 // sendUpdate sends the rows of the first rooms of an update.
 func (w *worker) sendUpdate(s *listSync, rows []syncRow) {
-	u := &s.update
+	u, isByRow := &s.update, s == s.client.rowSync
 	for i, row := range rows {
-		w.setListed(s, u.rooms[i], row.Listed)
+		s.setListed(u.rooms[i], row.Listed)
 		w.awaitBanEnd(s.client, s.key(u.rooms[i]), row.BanEnd)
-		if row.expiry != 0 {
+		if isByRow {
+			w.sendMe(s.client, topic.MeRooms, row.JSON, 0, nil)
+		} else if row.expiry != 0 {
 			w.endWatchesAt(s.key(u.rooms[i]), row.expiry)
 		}
 	}
 	if u.rooms = u.rooms[len(rows):]; len(u.rooms) == 0 {
 		u.rooms, u.isOpen, s.token = nil, false, calls.SyncToken{Revision: u.revision, Digest: s.digest}
+	}
+	if isByRow {
+		return
 	}
 	w.payload = s.appendPacket(w.payload[:0], rows)
 	if w.sendMe(s.client, topic.MeChanges, w.payload, 0, nil) == tooLarge {
@@ -140,16 +146,18 @@ func (w *worker) sendUpdate(s *listSync, rows []syncRow) {
 }
 
 // setListed records whether the client's list has a room.
-func (w *worker) setListed(s *listSync, room string, isListed bool) {
-	switch at, wasListed := slices.BinarySearch(s.rooms, room); {
+func (s *listSync) setListed(room string, isListed bool) (hasChanged bool) {
+	at, wasListed := slices.BinarySearch(s.rooms, room)
+	switch {
 	case isListed && !wasListed:
 		s.rooms, s.digest = slices.Insert(s.rooms, at, room), s.digest+calls.RoomDigest(room)
 	case !isListed && wasListed:
 		s.rooms, s.digest = slices.Delete(s.rooms, at, at+1), s.digest-calls.RoomDigest(room)
 	}
 	if !isListed {
-		w.unwatch(s, room)
+		s.unwatch(room)
 	}
+	return isListed != wasListed
 }
 
 // appendPacket appends a payload of me/changes.

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/madang-chat/madang/broker/presence"
+	"github.com/madang-chat/madang/internal/small"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -24,21 +25,26 @@ type dueRoom struct {
 	interval int64 // ms for which its next change waits
 }
 
-func (w *worker) watch(s *listSync, room string, quietUntil int64) {
+// watches has the subscriptions that watch each room, with the time in ms before which a change waits.
+type watches map[storage.RoomKey]small.Map[*listSync, int64]
+
+func (s *listSync) watch(room string, quietUntil int64) {
 	k := s.key(room)
-	all := w.syncs.watches[k]
+	all := s.watches[k]
 	all.Put(s, quietUntil)
-	w.syncs.watches[k] = all
+	s.watches[k] = all
 }
 
-func (w *worker) unwatch(s *listSync, room string) {
+func (s *listSync) unwatch(room string) (wasWatched bool) {
 	k := s.key(room)
-	all := w.syncs.watches[k]
+	all := s.watches[k]
+	before := all.Len()
 	if all.Delete(s); all.Len() == 0 {
-		delete(w.syncs.watches, k)
+		delete(s.watches, k)
 	} else {
-		w.syncs.watches[k] = all
+		s.watches[k] = all
 	}
+	return all.Len() < before
 }
 
 // rowsChanged makes the rooms of a batch due.
@@ -52,7 +58,7 @@ func (w *worker) rowsChanged(ch *storage.Changes) {
 		for c := range w.syncs.users.of(presence.User{NS: x.Room.NS, User: x.User}) {
 			s := c.listSync
 			if !slices.ContainsFunc(s.due, func(r dueRoom) bool { return r.name == x.Room.Room }) {
-				w.unwatch(s, x.Room.Room)
+				s.unwatch(x.Room.Room)
 				s.due = append(s.due, dueRoom{name: x.Room.Room})
 			}
 			s.dueAt = 0

@@ -142,6 +142,29 @@ func BenchmarkSubscribeToJoinedRooms(b *testing.B) {
 	}
 }
 
+// BenchmarkLeaveWhileBehind drops the cursors of a client that is behind in all its rooms.
+func BenchmarkLeaveWhileBehind(b *testing.B) {
+	for _, rooms := range []int{4000, 40_000} {
+		b.Run(fmt.Sprint(rooms, " rooms"), func(b *testing.B) {
+			r := newRig(b)
+			r.joinMany(b, rooms)
+			c, _ := r.connect(b, frame.V5, "ann", nil)
+			for b.Loop() {
+				b.StopTimer()
+				filters := subscribeToJoined(b, c, 1)
+				c.w.call(func() {
+					for _, cur := range c.cursors.All() {
+						c.w.fallBehind(cur)
+					}
+					b.StartTimer()
+				})
+				c.Unsubscribe(filters)
+				c.w.call(func() {})
+			}
+		})
+	}
+}
+
 func TestRoomsShareTheirFiltersByMembership(t *testing.T) {
 	r := newRig(t)
 	r.joinMany(t, 2)

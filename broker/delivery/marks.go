@@ -46,7 +46,6 @@ func (w *worker) sendMarks() (more bool) {
 		return false
 	}
 	defer w.gather()()
-	defer w.makeRows()
 	counts, n := take(&q.counts, len(q.counts)), min(len(q.due), sliceMarks)
 	for i := range n {
 		var count *counted
@@ -100,7 +99,7 @@ func (w *worker) sendMark(m *storage.MarkChange, count *counted) bool {
 		w.receipt(r, m)
 	}
 	if m.Read && m.Room.IsRoom() {
-		w.roomOfUserDue(m.Room, m.User)
+		w.listsChanged(storage.ListChange{Room: m.Room, User: m.User})
 	}
 	return true
 }

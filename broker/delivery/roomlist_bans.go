@@ -25,7 +25,7 @@ func (w *worker) relistUnbanned() {
 			delete(w.lists.banEnds, ban)
 		} else if end <= w.p.cfg.Store.Now() {
 			delete(w.lists.banEnds, ban)
-			w.listsChanged([]storage.ListChange{ban})
+			w.listsChanged(ban)
 			w.rowsChanged(&storage.Changes{Stamped: []storage.ListChange{ban}})
 		}
 	}

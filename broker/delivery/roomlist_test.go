@@ -32,24 +32,23 @@ func TestRowsShareTheirRoom(t *testing.T) {
 	r := newRig(t)
 	counted := &countingCalls{Calls: r.pool.cfg.Calls}
 	r.pool.cfg.Calls = counted
-	var batch []row
+	maker := rowMaker{cfg: &r.pool.cfg}
+	for i := 0; i < rowsPerBatch; i += 2 {
+		r.apply(t, &command.Join{Room: room0, By: command.Actor{User: fmt.Sprint("u", i)}})
+	}
 	for i := range rowsPerBatch {
-		user := fmt.Sprint("u", i)
-		if i%2 == 0 {
-			r.apply(t, &command.Join{Room: room0, By: command.Actor{User: user}})
+		c := &Subscriber{Session: storage.SessionID{NS: "chat", User: fmt.Sprint("u", i)}}
+		c.ID.Store(&auth.Identity{Namespace: "chat", User: c.Session.User})
+		rows, err := maker.rows(&listSync{client: c}, []string{room0.Room})
+		if err != nil {
+			t.Fatal(err)
 		}
-		c := &Subscriber{}
-		c.ID.Store(&auth.Identity{Namespace: "chat", User: user})
-		batch = append(batch, row{room: room0, client: c})
-	}
-	r.pool.fillRows(batch)
-	if counted.rooms != 1 {
-		t.Errorf("the room was read %d times for %d clients", counted.rooms, len(batch))
-	}
-	for i, x := range batch {
-		if member := i%2 == 0; x.Listed != member || strings.Contains(string(x.JSON), `"removed":true`) == member {
+		if x, member := rows[0], i%2 == 0; x.Listed != member || strings.Contains(string(x.JSON), `"removed":true`) == member {
 			t.Fatalf("client %d: %v %s", i, x.Listed, x.JSON)
 		}
+	}
+	if counted.rooms != 1 {
+		t.Errorf("the room was read %d times for %d clients", counted.rooms, rowsPerBatch)
 	}
 }
 
@@ -80,12 +79,11 @@ func TestRowsAfterAReset(t *testing.T) {
 	c, conn := r.connect(t, mqtttest.V311, "olga", nil)
 	r.subscribe(t, c, conn, "chat/me/rooms", 0)
 	sim.Eventually(t, "the list was read", func() (listed bool) {
-		r.w.call(func() { listed = len(c.listedRooms) == 1 })
+		r.w.call(func() { listed = len(c.rowSync.rooms) == 1 })
 		return listed
 	})
-	gone := storage.RoomKey{NS: "chat", Room: "gone"}
 	r.w.call(func() {
-		r.w.list(c, gone) // as if the snapshot did not have the room
+		c.rowSync.setListed("gone", true) // as if the snapshot did not have the room
 		r.w.reset(0)
 	})
 	got := []string{nextRow(t, conn), nextRow(t, conn)}
@@ -94,12 +92,12 @@ func TestRowsAfterAReset(t *testing.T) {
 		t.Error(got)
 	}
 	sim.Eventually(t, "the room is off the list", func() (off bool) {
-		r.w.call(func() { off = len(c.listedRooms) == 1 && len(r.w.lists.rooms) == 1 })
+		r.w.call(func() { off = len(c.rowSync.rooms) == 1 && len(r.w.lists.watches) == 1 })
 		return off
 	})
 	c.Detach(0)
 	r.w.call(func() {
-		if l := &r.w.lists; len(l.rooms)+len(l.users)+len(l.due) > 0 {
+		if l := &r.w.lists; len(l.watches)+len(l.users)+len(l.loads) > 0 {
 			t.Errorf("left after the end of the client: %+v", l)
 		}
 	})

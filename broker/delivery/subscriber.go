@@ -89,9 +89,8 @@ type Subscriber struct {
 	focus        map[string]bool
 	notice       *problem.Event // a refusal before the client could subscribe to me/error
 	followed     followed
-	listedRooms  []storage.RoomKey            // the rooms of its user's list, while it follows that
-	rowsPending  map[storage.RoomKey]struct{} // rooms of the list to be sent when the socket has room
-	listSync     *listSync                    // nil = me/changes does not deliver
+	rowSync      *listSync // nil = me/rooms does not deliver
+	listSync     *listSync // nil = me/changes does not deliver
 	settings     sentSettings
 	knowsBehind  bool           // It is the last state that was sent on me/node.
 	plain        *plain.Session // nil = it has not used plain topics

@@ -110,7 +110,7 @@ func (w *worker) addSub(c *Subscriber, s *Subscription) (existed bool) {
 		w.settingsReaders.add(c.user(), c)
 	}
 	if s.Filter.MatchMe(topic.MeRooms) {
-		w.followRooms(c)
+		w.followRooms(c, false)
 	}
 	w.indexAllRoomsReader(c)
 	w.followPresence(c, s)

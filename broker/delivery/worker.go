@@ -103,7 +103,7 @@ func newWorker(p *Pool) *worker {
 		presenceWatchers: index[presence.User]{}, presenceWatchersNamed: index[presence.User]{},
 		presenceWatchersContacts: index[presence.User]{}, presenceWatchersAll: index[string]{},
 	}
-	w.syncs.users, w.syncs.watches = index[presence.User]{}, map[storage.RoomKey]small.Map[*listSync, int64]{}
+	w.syncs.users, w.syncs.watches = index[presence.User]{}, watches{}
 	w.syncs.expiring = map[storage.RoomKey]int64{}
 	w.plain = plain.NewRouter(plain.Config{Store: p.cfg.Store, Log: p.cfg.Log, Post: w.post, Read: p.read, SysFilters: &p.sysFilters})
 	return w
