@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"pgregory.net/rapid"
@@ -294,14 +295,21 @@ func drawCommand(t *rapid.T) command.Command {
 	case 17:
 		return &command.NodeLost{Node: node, Boot: boot}
 	case 18:
+		ns, setting := r.NS, rapid.SampledFrom([]string{"", "", command.BackupSetting}).Draw(t, "setting")
+		if setting != "" {
+			ns = ""
+		}
 		switch by := (command.Actor{User: "root", Admin: true}); small("retention", 7) {
 		case 0:
 			return &command.Trim{Room: r, Upto: small("upto", 9), ByRule: true}
 		case 1:
 			rule := rapid.SampledFrom([]*command.Retention{nil, {}, {Count: 1}, {Count: 3}}).Draw(t, "rule")
-			return &command.SetRetention{NS: r.NS, By: by, Rule: rule, AtOnce: small("at once", 1) == 1}
+			if setting != "" {
+				rule = &command.Retention{Age: time.Duration(small("hours", 3)) * time.Hour}
+			}
+			return &command.SetRetention{NS: ns, By: by, Rule: rule, AtOnce: small("at once", 1) == 1, Setting: setting}
 		case 2:
-			return &command.EndRetentionWait{NS: r.NS, By: by, ID: small("id", 3), Withdraw: small("withdraw", 1) == 1}
+			return &command.EndRetentionWait{NS: ns, By: by, ID: small("id", 3), Withdraw: small("withdraw", 1) == 1, Setting: setting}
 		case 3:
 			return &command.DeclareRetention{Settings: []command.RetentionSetting{{Name: node}}}
 		}

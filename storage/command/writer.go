@@ -21,7 +21,7 @@ func WriterOf(cmd Command) (writer UserKey) {
 		writer = UserKey{NS: c.Key.NS, User: c.By.User}
 	case *DeleteUser:
 		if !c.By.Admin {
-			writer = c.Key
+			writer = UserKey{NS: c.Key.NS, User: c.By.User}
 		}
 	case interface{ Actor() UserKey }:
 		writer = c.Actor()
