@@ -11,9 +11,10 @@
 //  6. A resumed session skips no entry without a declared gap, even after a loss of access (sessions_test.go).
 //  7. A retention outlasts elections, restores and moves, and deletes nothing while it waits (retention_test.go).
 //  8. A room on hold loses nothing of its export, and a deletion that waits for it finishes after the release.
-//     No author changes a message after edit_window (holds_test.go).
+//     After edit_window no author changes a message, or destroys it with a room or an account (holds_test.go).
 //  9. A suspension stops every credential, and only while it lasts. A tenant's counters match its lists, it gains no
 //     user beyond max_users, and only the operator limits or reads another namespace (tenants_test.go).
+//  10. A stored session on $all/ gets each entry of the admin's export with its text, or a gap (archive_test.go).
 //
 // generators_test.go has a row for each call, and events_test.go one for each other step. options_test.go draws the
 // optional params of reads from their schemas.

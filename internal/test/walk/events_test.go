@@ -20,6 +20,7 @@ var events = []struct {
 	{2, scene.renewToken},
 	{10, scene.connectSomebody},
 	{12, scene.useSession},
+	{10, scene.restartArchive},
 	{5, scene.tryRestrictedRoom},
 	{40, scene.tryHeldRoom},
 	{8, scene.sendPiece},

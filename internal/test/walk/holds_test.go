@@ -140,7 +140,7 @@ func recordRules(c *call) {
 
 const shortWindow = 2 // seconds
 
-// tryLateChange lets a user write, and then edit or delete that message after the window.
+// tryLateChange lets a user write, and after the window change that message or destroy it with its room or account.
 func (c *call) tryLateChange() {
 	place := c.newCall("", generator{by: func(c *call, it *item) bool { return writers(c, it) && !it.isAdmin() }})
 	place.followUp("message.post", generator{params: "room data", then: func(c *call) {
@@ -148,7 +148,19 @@ func (c *call) tryLateChange() {
 		sim.Sleep(c.t, shortWindow*time.Second+clockTolerance)
 		c.checkArrivals()
 		c.followUp("message.post", generator{params: "room type=change target=seq data", then: recordMessage})
+		if !c.caller.isAdmin() {
+			c.tryLateDestruction()
+		}
 	}})
+}
+
+// tryLateDestruction follows a message that is older than the window, and that its writer has just failed to change.
+func (c *call) tryLateDestruction() {
+	violate := func(c *call) { c.violate(c.name+" destroys a message after edit_window", "%s in %s", c.caller, c.room) }
+	c.followUp("room.delete", generator{params: "room", then: violate})
+	c.followUp("user.delete", generator{
+		prepare: func(c *call) { c.params = object{"user": c.caller.user, "mode": "erase"} }, then: violate,
+	})
 }
 
 // checkEditWindow checks an edit or a deletion that has succeeded, by the times in the log. A repeat adds no entry.

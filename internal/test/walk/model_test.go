@@ -25,6 +25,7 @@ type space struct {
 	sessions  map[*item]session   // by token
 	deletions map[string]deletion // by user name; those that wait for a hold
 
+	archive     session // on $all/
 	retention   retention
 	editWindow  uint64 // seconds; 0 = no limit
 	maxUsers    uint64 // 0 = no limit

@@ -135,6 +135,11 @@ func (s scene) checkSuspension() {
 		s.logIn(user)
 	}
 	s.usage() // The operator can still read it.
+	for _, route := range []string{"GET /holds", "GET /users/" + operator + "/export"} {
+		if r := s.request(s.keyForAll, route, nil); r.result()["code"] == "suspended" {
+			s.violate("a suspension stops the operator", "%s: %s", route, r.body)
+		}
+	}
 }
 
 func (s scene) resume(working []*item) {

@@ -85,6 +85,7 @@ func (s scene) populate() {
 		s.connectSomebody()
 	}
 	s.useSession()
+	s.restartArchive()
 }
 
 // drawScene mostly stays in the place of the last step, so that steps build on each other.
