@@ -61,6 +61,9 @@ func (p *process) load(n node) {
 		}
 		if whole, ok := n.(*wholeNode); ok && rand.N(2) == 0 {
 			p.w.running.Go(whole.checkStrongRead)
+			if p.w.hasRules.Load() && rand.N(8) == 0 {
+				p.w.running.Go(whole.checkRules)
+			}
 		} else {
 			p.w.running.Go(func() { _, _ = p.checkWrite(n, size) }) // A write may fail during faults.
 		}

@@ -40,6 +40,7 @@ type world struct {
 	keptLog    int     // A node takes a snapshot after this many entries, and keeps as many.
 	pace       time.Duration
 	isCalm     atomic.Bool // The writers send only few and small messages.
+	hasRules   atomic.Bool // see beginRules
 }
 
 // dice makes the choices that a seed fixes. Single delays need none, since the order of events varies anyway.
@@ -86,6 +87,7 @@ func (w *world) search() {
 	w.expect("the cluster is founded", w.checkMembers)
 	if w.isWhole {
 		w.expect("a retention begins to wait", w.beginRetentionWait)
+		w.expect("edit_window and a suspension begin", w.beginRules)
 	}
 	w.storm()
 	if w.isWhole {
