@@ -57,6 +57,7 @@ func (s *story) knownKinds() kinds {
 	schemas := field(s.texts[asyncAPI], "components", "schemas")
 	entry, notice := field(schemas, "Message", "properties"), field(schemas, "told", "properties")
 	known.add("entry with", keysOf(as[object](entry))...)
+	delete(known, "entry with if_ver") // A node refuses it, so only stored entries have it.
 	known.add("stream end", as[[]string](field(entry, "end", "enum"))...)
 	known.add("notice", as[[]string](field(notice, "type", "enum"))...)
 	known.add("notice event", as[[]string](field(notice, "data", "properties", "event", "enum"))...)

@@ -71,8 +71,8 @@ func (s *story) write() {
 	s.call("bob", "broadcast.list", `{}`)
 	s.connect("admin", "console", "chat/me/ack")
 	s.publish("admin", "chat/broadcast/notice", `{"data":{"text":"We have moved"},"cid":"c-2","meta":{"floor":2}}`)
-	s.call("admin", "broadcast.post", `{"type":"version","data":{"app":7},"if_ver":1}`)
-	s.post("ann", "order-1", `"data":{"text":"Thank you"},"if_ver":1`)
+	s.call("admin", "broadcast.post", `{"type":"version","data":{"app":7}}`)
+	s.post("ann", "order-1", `"data":{"text":"Thank you"}`)
 }
 
 // stream ends a stream in each way.

@@ -708,6 +708,7 @@ WaitingRetention = TypedDict("WaitingRetention", {
     "id": int,  # for retention.confirm
     "rule": RetentionRule,  # what each room will keep
     "scope": str,  # default: it comes from the configuration
+    "setting": NotRequired[str],  # with the scope default: the setting that has changed
 })
 
 RetentionState = TypedDict("RetentionState", {

@@ -2993,7 +2993,7 @@ final class RetentionRule {
 }
 
 final class WaitingRetention {
-  const WaitingRetention({this.at = 0, this.entries = 0, this.id = 0, this.rule = const RetentionRule(), this.scope = ''});
+  const WaitingRetention({this.at = 0, this.entries = 0, this.id = 0, this.rule = const RetentionRule(), this.scope = '', this.setting});
 
   factory WaitingRetention.fromJson(Object? json) {
     final fields = j.read<j.JsonObject>(json);
@@ -3003,6 +3003,7 @@ final class WaitingRetention {
       id: j.optional(j.read<int>, fields['id']) ?? 0,
       rule: j.optional(RetentionRule.fromJson, fields['rule']) ?? const RetentionRule(),
       scope: j.optional(j.read<String>, fields['scope']) ?? '',
+      setting: j.optional(j.read<String>, fields['setting']),
     );
   }
 
@@ -3016,8 +3017,10 @@ final class WaitingRetention {
   final RetentionRule rule;
   /// default: it comes from the configuration
   final String scope;
+  /// with the scope default: the setting that has changed
+  final String? setting;
 
-  Map<String, Object?> toJson() => {'at': at, 'entries': entries, 'id': id, 'rule': rule, 'scope': scope};
+  Map<String, Object?> toJson() => {'at': at, 'entries': entries, 'id': id, 'rule': rule, 'scope': scope, 'setting': ?setting};
 }
 
 final class RetentionState {

@@ -3566,13 +3566,16 @@ extension API {
         public var rule: RetentionRule
         /// default: it comes from the configuration
         public var scope: String
+        /// with the scope default: the setting that has changed
+        public var setting: String?
 
-        public init(at: Int = 0, entries: Int = 0, id: Int = 0, rule: RetentionRule = RetentionRule(), scope: String = "") {
+        public init(at: Int = 0, entries: Int = 0, id: Int = 0, rule: RetentionRule = RetentionRule(), scope: String = "", setting: String? = nil) {
             self.at = at
             self.entries = entries
             self.id = id
             self.rule = rule
             self.scope = scope
+            self.setting = setting
         }
 
         public init(from decoder: any Decoder) throws {
@@ -3582,10 +3585,11 @@ extension API {
             self.id = try fields.value("id", Int.self) ?? 0
             self.rule = try fields.value("rule", RetentionRule.self) ?? RetentionRule()
             self.scope = try fields.value("scope", String.self) ?? ""
+            self.setting = try fields.value("setting", String.self)
         }
 
         public func encode(to encoder: any Encoder) throws {
-            try (["at": at, "entries": entries, "id": id, "rule": rule, "scope": scope] as Fields).encode(to: encoder)
+            try (["at": at, "entries": entries, "id": id, "rule": rule, "scope": scope, "setting": setting] as Fields).encode(to: encoder)
         }
     }
 

@@ -1689,6 +1689,8 @@ data class WaitingRetention(
     val rule: RetentionRule = RetentionRule(),
     /** default: it comes from the configuration */
     val scope: String = "",
+    /** with the scope default: the setting that has changed */
+    val setting: String? = null,
 )
 
 @Serializable
