@@ -48,7 +48,7 @@ func (h *host) HandleUserEvent(ctx context.Context, e madang.Event) error {
 	return h.node.Call(ctx, service, "message.post", greeting, nil)
 }
 
-// CheckDeletion lets only admins delete a message.
+// CheckDeletion lets only admins delete messages.
 func (h *host) CheckDeletion(_ context.Context, d madang.Deletion) error {
 	if !d.Admin {
 		return madang.Refuse("Ask an admin to delete it.")
