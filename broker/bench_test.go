@@ -106,7 +106,9 @@ func (l *appliedLog) apply(cmd command.Command, done func(command.Result, error)
 func (l *appliedLog) Space() <-chan struct{} { return nil }
 
 // everybody accepts all clients, as --dev does.
-type everybody struct{}
+type everybody struct {
+	recheck *func() error // decides each later check, once it is set
+}
 
 func (everybody) Authenticate(_ context.Context, c auth.Credentials) (auth.Identity, error) {
 	return auth.Identity{Namespace: "chat", User: c.Username, Guest: c.Username == ""}, nil
@@ -118,7 +120,12 @@ func (everybody) VerifyToken(context.Context, string) (auth.Identity, error) {
 
 func (everybody) OnDevice(id auth.Identity, _ string) (auth.Identity, error) { return id, nil }
 
-func (everybody) Recheck(id auth.Identity) (auth.Identity, error) { return id, nil }
+func (e everybody) Recheck(id auth.Identity) (auth.Identity, error) {
+	if e.recheck == nil || *e.recheck == nil {
+		return id, nil
+	}
+	return id, (*e.recheck)()
+}
 
 // rig is a broker with one worker. Its port is in memory in simulated time, else a real one.
 type rig struct {
@@ -126,6 +133,8 @@ type rig struct {
 	log  *appliedLog
 	addr string
 	keep bool // connect stores the sessions of further devices
+
+	recheck func() error // see everybody
 }
 
 func newRig(tb testing.TB) *rig { return newRigWith(tb, nil) }
@@ -143,10 +152,10 @@ func newRigWith(tb testing.TB, relations presence.Relations) *rig {
 	posting := calls.New(calls.Config{
 		Log: log, Store: store, Auth: &callstest.Tokens{}, AutoCreate: command.Public, Relations: relations,
 	})
-	ready := make(chan struct{})
+	r, ready := &rig{log: log}, make(chan struct{})
 	close(ready)
 	b := New(Config{
-		Node: "one", Boot: 1, Store: store, Log: log, Auth: everybody{}, Calls: posting, Ready: ready, Logger: quiet, Workers: 1,
+		Node: "one", Boot: 1, Store: store, Log: log, Auth: everybody{&r.recheck}, Calls: posting, Ready: ready, Logger: quiet, Workers: 1,
 		Rules: &publish.Rules{Access: access.Access{Rooms: store}, Posting: posting}, Visibility: presence.Visibility{Rooms: store, Relations: relations},
 		Limits: Limits{Limits: limit.Limits{
 			Packet: 16 << 20, Message: 256 << 10, InFlight: 1000, InFlightBytes: 1 << 20, Window: 1000, ConnectionBytes: 1 << 20,
@@ -174,7 +183,8 @@ func newRigWith(tb testing.TB, relations presence.Relations) *rig {
 		serving.Wait()
 		_ = store.Close()
 	})
-	return &rig{b: b, log: log, addr: l.Addr().String()}
+	r.b, r.addr = b, l.Addr().String()
+	return r
 }
 
 // enter connects a device that reads everything and acknowledges nothing.

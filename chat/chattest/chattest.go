@@ -90,7 +90,7 @@ func NewRules(t testing.TB) (*publish.Rules, *Rooms) {
 		frozen:    map[string]bool{"fpub": true, "fopen": true, "fpriv": true},
 		operators: map[string]string{"priv": "oscar", "fpub": "oscar", "fpriv": "oscar"},
 	}
-	c := calls.New(calls.Config{Log: log, Store: log.Store, Auth: &callstest.Tokens{}})
+	c := calls.New(calls.Config{Log: log, Store: log.Store, Auth: &callstest.Tokens{}, Limits: limits.Fixed})
 	return &publish.Rules{Access: access.Access{Rooms: store}, Posting: c}, store
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/madang-chat/madang/chat/calls"
 	"github.com/madang-chat/madang/chat/calls/callstest"
 	"github.com/madang-chat/madang/chat/rpc"
+	"github.com/madang-chat/madang/protocol/limit"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
 )
@@ -21,11 +22,13 @@ type Rig struct {
 	Calls *calls.Calls
 }
 
+var limits = limit.Limits{Message: 256 << 10}
+
 // NewRig returns a rig with the calls of package calls. It sets Log, Store and Auth of cfg.
 func NewRig(t testing.TB, cfg calls.Config) *Rig {
 	t.Helper()
 	log := callstest.NewLog(t, storage.Options{Dir: "data", FS: vfs.NewMem()})
-	cfg.Log, cfg.Store, cfg.Auth = log, log.Store, &callstest.Tokens{}
+	cfg.Log, cfg.Store, cfg.Auth, cfg.Limits = log, log.Store, &callstest.Tokens{}, limits.Fixed
 	r := &Rig{T: t, Log: log, Calls: calls.New(cfg)}
 	r.Join()
 	return r

@@ -15,6 +15,7 @@ import (
 	"github.com/madang-chat/madang/internal/test/testcluster"
 	"github.com/madang-chat/madang/node/backup"
 	"github.com/madang-chat/madang/node/config"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 func TestRestoreReturnsToAnyMoment(t *testing.T) {
@@ -254,7 +255,7 @@ func TestRetentionDeletesWhatNoMomentNeeds(t *testing.T) {
 	t.Parallel()
 	sim.Always(t, func(t *testing.T) {
 		w := newWorld(t)
-		w.start("").Stop()
+		w.start("", "backup.retention=1h").Stop()
 		oldTimeline := "/timelines/" + strings.Split(w.newest("/bases/"), "/")[1]
 		dir, err := w.restore(latest, "")
 		w.must(err)
@@ -287,6 +288,22 @@ func TestRetentionDeletesWhatNoMomentNeeds(t *testing.T) {
 		restored.expectFile(brief, "in no base")
 		w.flip(w.newest("/bases/")) // the base before it serves too
 		w.expectAt(latest).expectFile(kept, "kept")
+	})
+}
+
+func TestShorterRetentionOfTheBackupWaits(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		w, dir := newWorld(t), t.TempDir()
+		for _, retention := range []string{"48h", "48h", "1h"} {
+			n := w.start(dir, "backup.retention="+retention)
+			sim.Sleep(t, 70*time.Second)
+			age := n.Store().Retentions().InForce(command.BackupSetting).Age
+			if alert := n.Metric(`madang_alert{name="retention_waiting"}`); age != 48*time.Hour || (alert == 1) != (retention == "1h") {
+				t.Errorf("with %s the backup keeps %v, and the alert is %v", retention, age, alert)
+			}
+			n.Stop()
+		}
 	})
 }
 

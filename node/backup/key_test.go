@@ -125,7 +125,7 @@ func TestNewKeyKeepsEarlierMoments(t *testing.T) {
 	t.Parallel()
 	sim.Always(t, func(t *testing.T) {
 		w, dir := newWorld(t), t.TempDir()
-		n := w.start(dir)
+		n := w.start(dir, "backup.retention=1h")
 		a := adminOf(t, n)
 		a.say("one")
 		kept, deleted := a.attach("r", "a secret file"), a.attach("gone", "a deleted secret")

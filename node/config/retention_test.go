@@ -12,7 +12,7 @@ func TestSettingsThatDeleteNeedAClearUnit(t *testing.T) {
 		"rooms.retention.age": "age", "backup.retention": "age", "limits.plain_log_age": "age",
 		"rooms.retention.bytes": "size", "limits.plain_log_bytes": "size",
 	} {
-		values := map[string]string{"6m": "write 180d for months", "0": "", "0h6m": "", "180d": ""}
+		values := map[string]string{"6m": "write 180d for months", "180": "180d", "0": "", "0h6m": "", "180d": ""}
 		if kind == "size" {
 			values = map[string]string{"500": "needs a unit", "0": "", "500B": "", "1GB": "", "1GiB": ""}
 		}
@@ -30,6 +30,7 @@ func TestSettingsThatDeleteNeedAClearUnit(t *testing.T) {
 func TestDeskNeedsKeep(t *testing.T) {
 	for keep, want := range map[string]string{
 		"": "support[0].keep: is required", ", keep: 6m": "write 180d for months", ", keep: 180d": "", ", keep: 0": "",
+		", keep: 180": "such as 180d",
 	} {
 		file := filepath.Join(t.TempDir(), "madang.yaml")
 		if err := os.WriteFile(file, []byte("support: [{namespace: a"+keep+"}]"), 0o600); err != nil {

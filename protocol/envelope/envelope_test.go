@@ -18,7 +18,7 @@ func TestAppendTail(t *testing.T) {
 	least := Message{Type: "note", Data: []byte(`1`)}
 	for want, m := range map[string]Message{
 		`,"cid":"c-\"1\"","target":1,"reply_to":2,"thread":3,"mentions":["alice","bob"],"ttl":60,"collapse_key":"k",` +
-			`"if_ver":0,"meta":{"a":1},"data":{"text":"안녕"}`: all,
+			`"meta":{"a":1},"data":{"text":"안녕"}`: all,
 		`,"encoding":"base64","data":"/wAB"`: raw,
 		`,"data":1`:                          least,
 		`,"data":null`:                       {},

@@ -85,10 +85,10 @@ func TestParse(t *testing.T) {
 			contract: "an object with data whose other keys are all among ... is an envelope",
 			typ:      "text",
 			in: `{"cid":"c-1","target":1,"reply_to":2,"thread":3,"mentions":["alice","bob","alice"],"ttl":60,"collapse_key":"k",` +
-				`"if_ver":0,"meta":{ "a":1},"data":{"text" : "hi"}}`,
+				`"meta":{ "a":1},"data":{"text" : "hi"}}`,
 			want: Message{
 				CID: "c-1", Target: 1, ReplyTo: 2, Thread: 3, Mentions: []string{"alice", "bob"}, TTL: 60, CollapseKey: "k",
-				IfVer: new(uint64(0)), Meta: []byte(`{ "a":1}`), Data: []byte(`{"text" : "hi"}`),
+				Meta: []byte(`{ "a":1}`), Data: []byte(`{"text" : "hi"}`),
 			},
 		},
 		{contract: "keys are compared as they read", typ: "note", in: `{"d\u0061ta":1,"\u0063id":"c"}`, want: Message{CID: "c", Data: []byte("1")}},

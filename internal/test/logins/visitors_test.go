@@ -141,9 +141,10 @@ func TestVisitorTopics(t *testing.T) {
 			}
 		}
 		c.Subscribe("#", "shop/#", "shop/rooms/+/#", own+"/#")
-		for _, path := range []string{"rooms/hall/messages", "rooms/desk/messages", "rooms/" + neighbour.Room + "/messages", "broadcast"} {
+		for _, path := range []string{"rooms/hall/messages", "rooms/desk/messages", "rooms/" + neighbour.Room + "/messages"} {
 			s.expect(s.admin, "POST /"+path, `{"data":{"text":"for the staff"},"mentions":["`+v.User+`"]}`, "")
 		}
+		s.expect(s.admin, "POST /broadcast", `{"data":{"text":"for the staff"}}`, "")
 		s.expect(s.admin, "POST /rooms/"+v.Room+"/messages", `{"data":{"text":"for you"}}`, "")
 		if got := strings.Join(received(c), "\n"); strings.Contains(got, "staff") || strings.Contains(got, "/inbox") || !strings.Contains(got, "for you") {
 			t.Errorf("the visitor receives\n%s", got)
