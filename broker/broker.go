@@ -246,9 +246,6 @@ func (b *Broker) serveFirst(c *client, pr *transport.PacketReader) transport.Han
 		b.finish(c)
 		return nil
 	}
-	if !c.Identity().Guest {
-		b.disconnectIfEnded(c) // pauseAffected did not see this client until addClient
-	}
 	pr.OnPuback(func(id uint16) {
 		c.LastRead.Store(b.now())
 		b.stats.pubacks.Add(1)

@@ -258,7 +258,8 @@ func (b *Broker) open(c *client, pk *packets.Packet) error {
 	b.loadLastSeen(c)
 	c.Conn.SetOnWritable(c.Wake)
 	c.Online = b.presence.Connect(c.Session, id.Guest, b.now())
-	c.admitted = b.addClient(c) // before the CONNACK: limits.connections counts a client that has one
+	c.admitted = b.addClient(c)     // before the CONNACK: limits.connections counts a client that has one
+	isPaused := c.pauseIfOutdated() // pauseAffected did not see this client so far
 	connack := b.connack(c, pk, present, expiry, refusedWill)
 	c.traceSummary(frame.Summary{Type: "CONNECT", Bytes: frame.Size(pk.FixedHeader.Remaining)})
 	c.Queue(connack, false)
@@ -270,5 +271,8 @@ func (b *Broker) open(c *client, pk *packets.Packet) error {
 	c.resumePlain(resumed)
 	c.startInherited()
 	c.trackWill()
+	if isPaused {
+		b.endPause(c)
+	}
 	return nil
 }

@@ -47,9 +47,23 @@ func (b *Broker) recheckPaused() {
 	b.paused = nil
 	b.mu.Unlock()
 	for _, c := range paused {
-		if b.recheck(c) {
-			c.Resume()
-		}
+		b.endPause(c)
+	}
+}
+
+// pauseIfOutdated pauses a client whose access or roles have changed since its identity was verified.
+func (c *client) pauseIfOutdated() (isPaused bool) {
+	old := c.Identity()
+	now, err := c.b.cfg.Auth.Recheck(old)
+	if isPaused = err != nil || now.Admin != old.Admin || now.Auditor != old.Auditor || now.Scopes != old.Scopes; isPaused {
+		c.Pause()
+	}
+	return isPaused
+}
+
+func (b *Broker) endPause(c *client) {
+	if b.recheck(c) {
+		c.Resume()
 	}
 }
 

@@ -19,9 +19,10 @@ func TestNoEntryPassesARevocationThatIsNotChecked(t *testing.T) {
 			c := mqtttest.Dial(t, mqtttest.Addresses{MQTT: r.addr}, mqtttest.Options{
 				Flavour: mqtttest.Flavour{Version: mqtttest.V5}, User: "bob", ClientID: "b", Manual: true, ReceiveMaximum: 1,
 			})
+			room, ann := command.RoomKey{NS: "chat", Room: "r"}, command.Actor{User: "ann", Admin: true}
 			post := func(text string) {
 				r.log.Propose(&command.Append{
-					Room: command.RoomKey{NS: "chat", Room: "r"}, From: command.Actor{User: "ann"}, Type: "text",
+					Room: room, From: ann, Type: "text",
 					Tail: []byte(`,"data":"` + text + `"`), AutoCreate: command.Public,
 				}, command.Ignore)
 			}
@@ -29,12 +30,14 @@ func TestNoEntryPassesARevocationThatIsNotChecked(t *testing.T) {
 				for sim.Settle(); c.Waiting() > 0; sim.Settle() {
 					packet := c.Next()
 					all += string(packet.Payload)
-					_ = c.Ack(packet.PacketID) // The connection may have ended.
+					if packet.PacketID != 0 {
+						_ = c.Ack(packet.PacketID) // The connection may have ended.
+					}
 				}
 				return all
 			}
 			post("first")
-			c.Subscribe("chat/rooms/r/msg/#")
+			c.Subscribe("chat/rooms/r/msg/#", "chat/rooms/r/state/#")
 			post("fills the window")
 			post("puts the reader behind")
 			sim.Settle()
@@ -48,6 +51,7 @@ func TestNoEntryPassesARevocationThatIsNotChecked(t *testing.T) {
 			r.b.mu.Unlock()
 			r.log.Propose(&command.Logout{Key: command.UserKey{NS: "chat", User: "bob"}, All: true}, command.Ignore)
 			post("secret")
+			r.log.Propose(&command.SetState{Room: room, From: ann, Key: "k", Data: []byte(`"secret"`)}, command.Ignore)
 			if got := received(); strings.Contains(got, "secret") {
 				t.Errorf("before the check, the client gets %s", got)
 			}

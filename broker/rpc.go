@@ -195,6 +195,8 @@ func (c *client) renew(ctx context.Context, token string) *problem.Problem {
 		}
 	}
 	c.RecheckRooms(c.ID.Swap(&id))
-	c.b.disconnectIfEnded(c) // changes that ended the new token meanwhile were checked against the old one
+	if c.pauseIfOutdated() { // changes that ended the new token meanwhile were checked against the old one
+		c.b.endPause(c)
+	}
 	return nil
 }

@@ -223,20 +223,6 @@ func (c *client) hasLoginEnded() bool {
 	return c.removed.Load() || err != nil && auth.AsRefusal(err).Code == auth.CodeUnauthenticated
 }
 
-// disconnectIfEnded disconnects a client that may no longer be connected.
-func (b *Broker) disconnectIfEnded(c *client) {
-	old := c.Identity()
-	now, err := b.cfg.Auth.Recheck(old)
-	if c.leaveIfUnserved(err) {
-		return
-	}
-	if err != nil {
-		c.Disconnect(frame.ReasonNotAuthorized)
-	} else if now.Admin != old.Admin || now.Auditor != old.Auditor || now.Scopes != old.Scopes { // a reload came during the login
-		b.recheck(c)
-	}
-}
-
 // clientsByUser holds clients by their user.
 type clientsByUser map[storage.UserKey]map[*client]struct{}
 

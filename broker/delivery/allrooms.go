@@ -29,15 +29,25 @@ func (p *Pool) viewOf(k storage.RoomKey, readsAll bool) storage.View {
 	return p.cfg.Store.View(k)
 }
 
+// nextSeq returns where a cursor begins that needs only new entries. On $all/ that follows those of a deleted room.
+func (w *worker) nextSeq(cur *cursor) uint64 {
+	if !cur.readsAll || cur.room.state() != nil {
+		return cur.room.head() + 1
+	}
+	h, err := w.p.cfg.Store.HeadOf(cur.room.key)
+	if err != nil {
+		w.failAllRooms(cur.client, err)
+	}
+	return max(h.First, 1)
+}
+
 // skipDeleted declares the entries that a reader on $all/ has lost with their room as a gap.
 func (w *worker) skipDeleted(cur *cursor) {
 	if !cur.readsAll || cur.beforeSuback || cur.client.resuming != nil || cur.room.state() != nil {
 		return
 	}
-	if h, err := w.p.cfg.Store.HeadOf(cur.room.key); err != nil {
-		w.failAllRooms(cur.client, err)
-	} else if cur.next < h.First {
-		w.skipTo(cur, h.First)
+	if next := w.nextSeq(cur); cur.next < next {
+		w.skipTo(cur, next)
 	}
 }
 

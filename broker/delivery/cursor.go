@@ -148,7 +148,8 @@ func (w *worker) reattach(c *Subscriber, k storage.RoomKey) *cursor {
 // position may be earlier.
 func (w *worker) newCursor(c *Subscriber, k storage.RoomKey, next uint64, readsAll bool) *cursor {
 	r := w.roomOf(k)
-	cur := &cursor{client: c, room: r, index: int32(len(r.cursors)), next: r.head() + 1, readsAll: readsAll}
+	cur := &cursor{client: c, room: r, index: int32(len(r.cursors)), readsAll: readsAll}
+	cur.next = w.nextSeq(cur)
 	r.cursors = append(r.cursors, cur)
 	c.cursors.Put(r, cur)
 	if c.subscribing != nil {
@@ -177,7 +178,7 @@ func (w *worker) wait(cur *cursor) {
 func (w *worker) setFilters(cur *cursor, by coverage) {
 	cur.filters = by.filters
 	if by.readsAll != cur.readsAll {
-		cur.readsAll, cur.change().page = by.readsAll, nil // The page has the other form.
+		cur.readsAll, cur.change().page = by.readsAll, nil // The page was read through the other view.
 		w.setAccess(cur, cur.room.swept+1)
 	}
 	cur.qos, cur.matchesAll, cur.identified, cur.joined = by.qos, by.matchesAll, by.identified, by.joined

@@ -177,7 +177,7 @@ func (w *worker) sendShared(cur *cursor) bool {
 	if !cur.matchesAll || cur.mayRepeat() || c.touched || isInOtherSweeps || c.Conn.Queued() > 0 {
 		return false
 	}
-	if c.isVisitor() || c.pauses.Load() > 0 {
+	if c.isVisitor() || c.isPaused() {
 		return false
 	}
 	p := w.framesFor(cur.room.key, c.Version, cur.qos)

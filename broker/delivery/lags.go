@@ -146,8 +146,9 @@ func (w *worker) lag(cur *cursor) uint64 {
 	if sent := cur.client.window.lowest(cur); sent > 0 {
 		low = min(low, sent)
 	}
-	// A deleted room has no head, but its gap may not have arrived.
-	if head, _ := cur.room.knownHead(); low > head && (!cur.readsAll || low >= cur.next) {
+	head, _ := cur.room.knownHead()
+	// A deleted room has no head, but its gap may be unsent or unacknowledged.
+	if owesGap := cur.readsAll && head == 0 && (cur.behind || low < cur.next); low > head && !owesGap {
 		return 0
 	}
 	return low

@@ -43,6 +43,7 @@ type listSync struct {
 	update  listUpdate
 
 	hasEnded   atomic.Bool
+	isByRow    bool // it serves me/rooms
 	hasStarted bool
 	isReading  bool // outside the worker
 	isReady    bool // in listSyncs.ready

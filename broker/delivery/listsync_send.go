@@ -74,7 +74,11 @@ func (w *worker) readUpdate(s *listSync) {
 	w.readForSync(s, func() (err error) {
 		rows, err = (&rowMaker{cfg: &w.p.cfg}).rows(s, rooms)
 		return err
-	}, func() { w.sendUpdate(s, rows) })
+	}, func() {
+		if !s.client.isPaused() { // Otherwise the update stays open, and is read again.
+			w.sendUpdate(s, rows)
+		}
+	})
 }
 
 type syncRow struct {
@@ -104,9 +108,11 @@ func (m *rowMaker) rows(s *listSync, rooms []string) (rows []syncRow, err error)
 			}
 			m.room = k
 		}
-		expiry, err := m.cfg.Store.NextRowExpiry(m.room, s.client.Session.User) // before the row, so no expiry falls between the reads
-		if err != nil {
-			return nil, err
+		var expiry int64
+		if !s.isByRow { // before the row, so no expiry falls between the reads
+			if expiry, err = m.cfg.Store.NextRowExpiry(m.room, s.client.Session.User); err != nil {
+				return nil, err
+			}
 		}
 		row, err := m.change.For(s.client.Identity(), spare)
 		if left -= len(row.JSON) + 1; err != nil || left < 0 && len(rows) > 0 {
@@ -119,11 +125,11 @@ func (m *rowMaker) rows(s *listSync, rooms []string) (rows []syncRow, err error)
 
 // sendUpdate sends the rows of the first rooms of an update.
 func (w *worker) sendUpdate(s *listSync, rows []syncRow) {
-	u, isByRow := &s.update, s == s.client.rowSync
+	u := &s.update
 	for i, row := range rows {
 		s.setListed(u.rooms[i], row.Listed)
 		w.awaitBanEnd(s.client, s.key(u.rooms[i]), row.BanEnd)
-		if isByRow {
+		if s.isByRow {
 			w.sendMe(s.client, topic.MeRooms, row.JSON, 0, nil)
 		} else if row.expiry != 0 {
 			w.endWatchesAt(s.key(u.rooms[i]), row.expiry)
@@ -132,7 +138,7 @@ func (w *worker) sendUpdate(s *listSync, rows []syncRow) {
 	if u.rooms = u.rooms[len(rows):]; len(u.rooms) == 0 {
 		u.rooms, u.isOpen, s.token = nil, false, calls.SyncToken{Revision: u.revision, Digest: s.digest}
 	}
-	if isByRow {
+	if s.isByRow {
 		return
 	}
 	w.payload = s.appendPacket(w.payload[:0], rows)

@@ -45,7 +45,7 @@ func (w *worker) sendLiveToRoom(r *room, l *publish.Live, from *Subscriber, reta
 	st := r.state()
 	for _, cur := range r.cursors {
 		c := cur.client
-		if cur.values&valueLive == 0 || cur.noAccess || c.Conn.Queued() >= w.p.queueRoom() || w.blocked(cur, st) {
+		if cur.values&valueLive == 0 || cur.noAccess || w.isFull(c) || w.blocked(cur, st) {
 			continue // at most once: a full socket misses it, and a block hides that the writer is online
 		}
 		w.sendLive(c, cur.filters, l, from, retained)

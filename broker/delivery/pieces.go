@@ -21,7 +21,7 @@ func (p *Pool) SendPiece(piece *publish.Piece) {
 
 // sendPiece returns false if the cursor takes no pieces now.
 func (w *worker) sendPiece(cur *cursor, piece *publish.Piece, retained bool) bool {
-	if cur.values&valueLive == 0 || cur.noAccess || cur.client.Conn.Queued() >= w.p.queueRoom() {
+	if cur.values&valueLive == 0 || cur.noAccess || w.isFull(cur.client) {
 		return false
 	}
 	if k := piece.Room; piece.Seq >= cur.visibleFrom {

@@ -69,7 +69,7 @@ func (w *worker) receipt(r *room, m *storage.MarkChange) {
 		if hidden && c.Session.User != m.User {
 			continue
 		}
-		if cur.noAccess || c.Conn.Queued() >= w.p.queueRoom() {
+		if cur.noAccess || w.isFull(c) {
 			continue // sent at most once: a client with a full socket misses it, and the next receipt replaces it
 		}
 		may, err := w.p.cfg.Visibility.ReadsReceipts(c.Identity(), st)

@@ -83,7 +83,7 @@ func (w *worker) resumeAt(c *Subscriber, s start) {
 	}
 	if cur.qos == 0 { // positions of QoS 0 are not stored
 		if cur.detail().replayTo == 0 {
-			cur.next = cur.room.head() + 1
+			cur.next = w.nextSeq(cur)
 			cur.change().from = cur.next
 		}
 		return

@@ -30,7 +30,7 @@ func (w *worker) followRooms(c *Subscriber, all bool) {
 	if c.listSync != nil || c.rowSync != nil || !guest.AllowsRooms(c.Identity()) {
 		return
 	}
-	s := &listSync{client: c, watches: w.lists.watches}
+	s := &listSync{client: c, watches: w.lists.watches, isByRow: true}
 	c.rowSync, w.lists.loads[s] = s, map[storage.RoomKey]bool{}
 	w.lists.users.add(c.user(), c)
 	var rooms []storage.RoomKey

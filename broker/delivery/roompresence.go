@@ -179,7 +179,7 @@ func (w *worker) roomPresenceChanged(n *roomNews) {
 		case cur.values&valuePresence == 0 || len(events) == 0 && !turned:
 		case cur.pending&valuePresence != 0: // it will get the whole roster
 		case w.hidesViewers(cur, st):
-		case turned || cur.rosterTooLarge || c.Conn.Queued() >= w.p.queueRoom():
+		case turned || cur.rosterTooLarge || w.isFull(c):
 			w.markPending(cur, valuePresence, false)
 		default:
 			for _, e := range events {

@@ -29,7 +29,7 @@ const parkedAfter = time.Second
 // hasRoom reports whether more may be queued for the client's socket. If not, the client is served again when the
 // socket has sent its queue.
 func (w *worker) hasRoom(c *Subscriber) bool {
-	if c.pauses.Load() > 0 {
+	if c.isPaused() {
 		return false
 	}
 	most, which := w.p.connectionBytes()
@@ -49,6 +49,11 @@ func (w *worker) hasRoom(c *Subscriber) bool {
 	w.p.cfg.Refusals.Add(which)
 	w.watchLag(c)
 	return false
+}
+
+// isFull is the opposite of hasRoom for values, which do not wait for a flush.
+func (w *worker) isFull(c *Subscriber) bool {
+	return c.isPaused() || c.Conn.Queued() >= w.p.queueRoom()
 }
 
 // connectionBytes returns how many bytes may wait for one socket, and the limit that sets it. It is less while the

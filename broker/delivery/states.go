@@ -55,7 +55,7 @@ func (w *worker) sendStateChange(r *room, key string, by storage.StateWriter) {
 			delete(cur.detail().states, key) // an older value is no news for the device
 			continue
 		}
-		if c.Conn.Queued() >= w.p.queueRoom() {
+		if w.isFull(c) {
 			w.markStatePending(cur, key)
 			continue
 		}
@@ -243,6 +243,9 @@ func (w *worker) readStates(cur *cursor, scan *stateScan) {
 			scan.reading = false
 			if cur.dropped || cur.detail().scan != scan {
 				return
+			}
+			if cur.client.isPaused() { // The page is read again after the pause.
+				page, done = nil, false
 			}
 			for i := range page {
 				v := &page[i]

@@ -168,6 +168,8 @@ func (c *Subscriber) Reason() (reason byte, disconnected bool) {
 // Pause makes the client's socket count as full, so that it gets nothing but answers. It is safe for concurrent use.
 func (c *Subscriber) Pause() { c.pauses.Add(1) }
 
+func (c *Subscriber) isPaused() bool { return c.pauses.Load() > 0 }
+
 // Resume undoes one Pause, after all that the worker has been given so far.
 func (c *Subscriber) Resume() {
 	c.w.post(func() {

@@ -119,7 +119,7 @@ func (w *worker) sendTally(r *room, t tally) {
 		oldest = min(oldest, seq)
 	}
 	for _, cur := range r.cursors {
-		if cur.noAccess || cur.values&valueTally == 0 || cur.client.Conn.Queued() >= w.p.queueRoom() {
+		if cur.noAccess || cur.values&valueTally == 0 || w.isFull(cur.client) {
 			continue
 		}
 		if cur.visibleFrom <= oldest {

@@ -399,7 +399,7 @@ func (w *worker) userChanged(n *userChange) {
 		switch _, pending := c.followed.pending[n.key.User]; {
 		case payload == nil:
 		case c.detached || c.followed.allPending: // it gets the newest state later
-		case pending || c.Conn.Queued() >= w.p.queueRoom():
+		case pending || w.isFull(c):
 			w.markUserPending(c, n.key.User, pendingUser{active: n.active})
 		default:
 			w.sendUser(c, n.key.User, devices, payload, false)
@@ -425,7 +425,7 @@ func (w *worker) markUserPending(c *Subscriber, user string, how pendingUser) {
 	}
 	before := l.pending[user]
 	l.pending[user] = pendingUser{how.retain || before.retain, max(how.active, before.active)}
-	if len(l.pending) > maxUsersPending && c.Conn.Queued() >= w.p.queueRoom() {
+	if len(l.pending) > maxUsersPending && w.isFull(c) {
 		l.pending, l.allPending = nil, true
 	}
 	c.Wake()
