@@ -61,7 +61,7 @@ func (s *Service) List(_ context.Context, id auth.Identity, in FileListInput) (F
 			page.More, page.Next = true, found[i-1].Seq
 			break
 		}
-		if !s.isShown(room.Key, &f) {
+		if !s.isShown(id, &f) {
 			continue
 		}
 		listed := ListedFile{FileObject: objectOf(&f.FileInfo), Seq: f.Seq, TS: f.At}

@@ -28,15 +28,19 @@ func (s *Service) record(k command.FileKey) (storage.File, error) {
 	switch {
 	case err != nil:
 		return f, s.cfg.Calls.StoreError(err)
-	case !ok || f.HasExpired || !s.isShown(k.Room, &f):
+	case !ok || f.HasExpired:
 		return f, noFile(k.ID)
 	}
 	return f, nil
 }
 
-// isShown is false for the file of a replaced message, which only the record keeps.
-func (s *Service) isShown(room storage.RoomKey, f *storage.File) bool {
-	return f.Seq == 0 || s.cfg.Store.View(room).Message(f.Seq) != nil
+// isShown reports whether a caller gets the message of a file. Only the record has a message that was replaced.
+func (s *Service) isShown(id auth.Identity, f *storage.File) bool {
+	messages := s.cfg.Store.View(f.Key.Room)
+	if id.Admin || id.Auditor {
+		messages = messages.Record()
+	}
+	return messages.Message(f.Seq) != nil
 }
 
 // view is what one caller may read of the files of a room.
@@ -62,7 +66,7 @@ func (s *Service) viewOf(id auth.Identity, name string) (view, error) {
 // find returns a file that the view shows: one of a readable message, or an upload of the caller that has no message yet.
 func (s *Service) find(v view, file string) (storage.File, error) {
 	f, err := s.record(command.FileKey{Room: v.room, ID: file})
-	if err == nil && (f.Seq == 0 && f.Uploader != v.id.User || f.Seq > 0 && f.Seq < v.from) {
+	if err == nil && (f.Seq == 0 && f.Uploader != v.id.User || f.Seq > 0 && (f.Seq < v.from || !s.isShown(v.id, &f))) {
 		err = noFile(file)
 	}
 	return f, err

@@ -39,6 +39,7 @@ func TestUserDestroysNothingAfterTheEditWindow(t *testing.T) {
 		sim.Sleep(t, 3*time.Minute)
 		ann.expect("GET /rooms/deal/files/"+file, "", code("not_found"))
 		ann.expect("GET /rooms/deal/files", "", "!"+file)
+		admin.expect("GET /rooms/deal/files/"+file, "", "the contract")
 		ann.expect("GET /rooms/deal/export", "", "!We accept.", "!"+file)
 		ann.expect("DELETE /users/ann?mode=anonymise", "")
 		admin.expect("GET /rooms/deal/export", "", "We accept.", `{"file":{"id":"`+file, `{"bytes":`)
@@ -84,7 +85,7 @@ func TestDeletionHookHearsOfEveryKindOnce(t *testing.T) {
 		ann.expect("POST /rooms/hall/messages", hello)
 		ann.expect("DELETE /rooms/hall/messages/1", "", "It stays.")
 		ann.expect("POST /rooms/hall/ban", `{"user":"bob","delete_messages":60}`, "It stays.")
-		ann.expect("POST /rooms/hall/clear", `{}`, "It stays.")
+		ann.expect("POST /rooms/hall/clear-messages", `{}`, "It stays.")
 		ann.expect("DELETE /rooms/hall", "", "It stays.")
 		ann.expect("DELETE /users/ann?mode=erase", "", "It stays.")
 		ann.expect("POST /rooms/hall/ban", `{"user":"bob"}`)
@@ -164,6 +165,29 @@ func TestArchiveThatIsBehindHearsOfADeletedRoom(t *testing.T) {
 	})
 }
 
+// Only the first 32 cursors that are behind get a turn.
+func TestArchiveThatLeavesBeforeTheTurnOfADeletedRoomGetsItsGap(t *testing.T) {
+	withDeal(t, testcluster.Options{}, func(t *testing.T, admin, ann caller) {
+		o := mqtttest.Options{Flavour: v5, User: "admin", ClientID: "archive", Keep: true, Manual: true, ReceiveMaximum: 1}
+		archive := mqtttest.Dial(t, admin.node.At(), o)
+		archive.Subscribe("$all/chat/rooms/+/msg/#", "chat/me/sync")
+		archive.Disconnect()
+		for i := range 40 {
+			admin.expect(fmt.Sprintf("POST /rooms/r%d/messages", i), hello)
+		}
+		ann.expect("POST /rooms/zoo/messages", hello)
+		ann.expect("DELETE /rooms/zoo", "")
+		archive = mqtttest.Dial(t, admin.node.At(), o)
+		sim.Sleep(t, 20*time.Second)
+		archive.Cut()
+		expectTexts(t, "the archive", payloadsOf(admin.connectAs("-", "archive")), `{"room":"zoo","from":1,"to":1,`)
+
+		late := admin.connectAs("-", "late")
+		late.Subscribe("chat/me/sync", "$all/chat/rooms/zoo/msg/#")
+		expectTexts(t, "a later subscription", payloadsOf(late), `!"gap":true`)
+	})
+}
+
 func TestDeliveryFollowsMarksAndAdmitsDoubt(t *testing.T) {
 	withDeal(t, testcluster.Options{}, func(t *testing.T, admin, ann caller) {
 		bob := ann.as("bob")
@@ -220,6 +244,7 @@ func TestOperatorResolvesASuspendedTenant(t *testing.T) {
 			ask(own, "PUT /rooms/visit/hold", "", code("suspended"))
 		}
 		expectTexts(t, "as a user", s.ask("GET /users/ann/export", "", inBirch, "Madang-As: ann"), code("suspended"))
+		expectTexts(t, "the admin as a user", s.operator.ask("GET /users/ann/export", "", inBirch, "Madang-As: ann"), "send_as")
 		ask(s.caller, "DELETE /users/ann?mode=erase", "", `"mode":"erase"`)
 		ask(s.operator, "DELETE /users/admin?mode=erase", "", `"mode":"erase"`)
 		s.operator.expect("GET /whoami", "", `"admin":true`)
