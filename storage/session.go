@@ -425,6 +425,9 @@ func (t *tx) publishWill(id SessionID, rec *sessionRecord) command.Result {
 	w := *rec.Will
 	w.Room.NS, w.From.User, w.Device = id.NS, id.User, id.Client
 	w.Epoch, w.Dup = 0, false
+	if r := t.checkSuspension(&w); r.Outcome != command.Done {
+		return r
+	}
 	return t.appendMessage(&w)
 }
 

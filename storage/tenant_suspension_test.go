@@ -56,3 +56,15 @@ func TestEveryCommandOfAUserStopsInASuspension(t *testing.T) {
 		}
 	}
 }
+
+func TestWillIsDiscardedInASuspension(t *testing.T) {
+	for level, want := range map[int]int{8: 1, 9: 0} {
+		l := withWill(t, 0)
+		l.raise(level)
+		l.done(&command.PutNamespace{NS: "chat", IsSuspended: new(true)})
+		l.done(&command.Release{Session: phone, Epoch: 1, KeepWill: true})
+		if got := l.wills(); got != want || l.stored(phone).HasWill {
+			t.Errorf("level %d has %d wills, and the session %+v", level, got, l.stored(phone))
+		}
+	}
+}

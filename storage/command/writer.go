@@ -1,7 +1,8 @@
 package command
 
 // WriterOf returns the user who writes with a command. User is "" for what a suspended namespace must still take:
-// sessions, logins, logouts, holds, an admin's erasures, and the jobs of the leader and of a support desk.
+// sessions with their marks and push tokens, logins, logouts, holds, an admin's erasures,
+// and the jobs of the leader and of a support desk.
 func WriterOf(cmd Command) (writer UserKey) {
 	switch c := unwrap(cmd).(type) {
 	case *Take, *Renew, *SSOLogin, *Hold:
