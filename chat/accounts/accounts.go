@@ -33,6 +33,7 @@ type Tokens interface {
 	RecheckLinkMaker(ns string, link *storage.PasswordLink) (auth.Identity, error)
 	Imitates(ns, user string) bool
 	IsLockedOut(ns, user string) bool
+	SuspendsPassword(ns, user string) bool
 	TokenLife() time.Duration
 	RegisterToken(by auth.Identity, user string, ttl time.Duration) (token string, expires time.Time, err error)
 	VerifyRegister(ctx context.Context, token string) (ns, user string, err error)

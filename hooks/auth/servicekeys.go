@@ -245,7 +245,7 @@ func (c *Chain) In(ctx context.Context, id Identity, ns string) (Identity, error
 // As returns the identity of a user for whom a service key acts. The login is "user" or "ns/user", in the namespace in
 // which the key acts. The user's roles do not apply, and reading requires the key's scope. The error is a *Refusal.
 func (c *Chain) As(id Identity, login string) (Identity, error) {
-	if !id.Service || !id.May(ScopeSendAs) {
+	if !id.Service || id.Home != nil || !id.May(ScopeSendAs) {
 		return Identity{}, refuse(CodeForbidden, "a service key needs the scope send_as to act as a user")
 	}
 	ns, user, err := SplitLogin(login, id.Namespace)

@@ -316,6 +316,9 @@ func (t *Tokens) VerifyExpired(context.Context, string) (auth.Identity, error) {
 	return auth.Identity{}, &auth.Refusal{Code: auth.CodeTokenExpired}
 }
 
+// SuspendsPassword reports false.
+func (*Tokens) SuspendsPassword(string, string) bool { return false }
+
 // IsLockedOut reports false.
 func (t *Tokens) IsLockedOut(string, string) bool { return false }
 

@@ -53,6 +53,7 @@ func TestRequiredSingleSignOnSuspendsPasswords(t *testing.T) {
 		expectRefusal(t, ssoAt(n, token), "GET /whoami", nil, http.StatusUnauthorized, "single sign-on")
 		expectRefusal(t, ssoAt(n, ""), "POST /auth/renew", renewal, http.StatusUnauthorized, "single sign-on")
 		expectRefusal(t, ssoAt(n, ""), "POST /auth/login", credentials("eva"), http.StatusUnauthorized, "single sign-on")
+		expectRefusal(t, ssoAt(n, ""), "POST /users", credentials("new"), http.StatusForbidden, "single sign-on")
 		ssoAt(n, "").Must(t, "POST /auth/login", credentials("bot"))
 		if isPushed("during the suspension") {
 			t.Error("the suspended account still gets pushes")
