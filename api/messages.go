@@ -132,7 +132,7 @@ func envelopeSchema() *huma.Schema {
 			"ttl":          seq("seconds after which the message expires"),
 			"collapse_key": {Type: huma.TypeString, Description: "of your messages with the same key, only the newest counts"},
 			"silent":       {Type: huma.TypeBoolean, Description: "the message is not unread, and has no preview and no push"},
-			"if_ver":       seq("only in messages of releases up to 0.8.0, where it had no effect"),
+			"if_ver":       seq("refused when sent; only messages of releases up to 0.8.0 have it"),
 			"meta":         {Type: huma.TypeObject, AdditionalProperties: true, Description: "up to 4 KiB for your app; an edit replaces it if it has this key"},
 			"files":        {Type: huma.TypeArray, Items: &huma.Schema{Type: huma.TypeString}, Description: "ids of up to 10 of your uploads to the room; only for a new message"},
 		},

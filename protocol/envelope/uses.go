@@ -19,9 +19,9 @@ const (
 // that no sender relies on it. Readers get target and meta, which apps can use in their own types.
 var takenKeys = map[Use][]key{
 	"":           {keyTarget, keyReplyTo, keyThread, keyMentions, keyTTL, keyCollapseKey, keyMeta, keyFiles, keySilent},
-	TypeEdit:     {keyTarget, keyMentions, keyMeta},
-	TypeDelete:   {keyTarget, keyMeta},
-	TypeReaction: {keyTarget, keyMeta},
+	TypeEdit:     {keyTarget, keyMentions, keyCollapseKey, keyMeta},
+	TypeDelete:   {keyTarget, keyCollapseKey, keyMeta},
+	TypeReaction: {keyTarget, keyCollapseKey, keyMeta},
 	Broadcast:    {keyTarget, keyReplyTo, keyTTL, keyCollapseKey, keyMeta},
 	State:        {keyIfVer},
 }

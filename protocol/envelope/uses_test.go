@@ -15,7 +15,7 @@ func TestEveryKeyHasAnEffectOrARefusal(t *testing.T) {
 		"thread":       {`1`, "text"},
 		"mentions":     {`["bob"]`, "text edit"},
 		"ttl":          {`5`, "text broadcast"},
-		"collapse_key": {`"k"`, "text broadcast"},
+		"collapse_key": {`"k"`, "text edit delete reaction broadcast"},
 		"if_ver":       {`0`, "state"},
 		"meta":         {`{"a":1}`, "text edit delete reaction broadcast"},
 		"files":        {`["` + strings.Repeat("a", 26) + `"]`, "text"},

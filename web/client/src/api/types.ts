@@ -1392,7 +1392,7 @@ export interface HttpCalls {
       data?: any
       /** ids of up to 10 of your uploads to the room; only for a new message */
       files?: string[]
-      /** only in messages of releases up to 0.8.0, where it had no effect */
+      /** refused when sent; only messages of releases up to 0.8.0 have it */
       if_ver?: number
       /** up to 50 users that the message names; an edit replaces them if it has this key */
       mentions?: string[]
@@ -1982,7 +1982,7 @@ export interface HttpCalls {
       data?: any
       /** ids of up to 10 of your uploads to the room; only for a new message */
       files?: string[]
-      /** only in messages of releases up to 0.8.0, where it had no effect */
+      /** refused when sent; only messages of releases up to 0.8.0 have it */
       if_ver?: number
       /** up to 50 users that the message names; an edit replaces them if it has this key */
       mentions?: string[]
@@ -3194,7 +3194,7 @@ export interface Envelope {
   data?: any
   /** ids of up to 10 of your uploads to the room; only for a new message */
   files?: string[]
-  /** only in messages of releases up to 0.8.0, where it had no effect */
+  /** refused when sent; only messages of releases up to 0.8.0 have it */
   if_ver?: number
   /** up to 50 users that the message names; an edit replaces them if it has this key */
   mentions?: string[]
