@@ -325,3 +325,19 @@ test('the deletion of the account needs the right password and a network', async
   expect(app.session).toMatchObject({ status: 'logged-out', problem: undefined })
   await expect(app.session.logIn(user, password)).rejects.toMatchObject({ code: 'unauthenticated' })
 })
+
+test('with edit_window, the deletion of the account keeps its messages', async () => {
+  const strict = await startNode()
+  try {
+    const { token } = await api(strict, '', 'POST', 'auth/login', { user: 'admin', password })
+    await api(strict, token as string, 'PATCH', 'namespace', { edit_window: 60 })
+    const app = await launch(mockPhone({ url: strict.url }))
+    await app.session.logIn('ann', password)
+    await online(app)
+    await app.session.deleteAccount()
+    expect(await api(strict, token as string, 'GET', 'users/ann')).toMatchObject({ removed: { mode: 'anonymise' } })
+  } finally {
+    await quitAll()
+    await strict.stop()
+  }
+})

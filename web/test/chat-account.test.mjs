@@ -190,6 +190,22 @@ for (const [name, erases] of [['uma', true], ['vic', false]]) {
   })
 }
 
+test('with edit_window, the deletion of an account offers no erasure', async (t) => {
+  const strict = await start()
+  t.after(() => strict.stop())
+  const admin = await elsewhere(t, strict.url, 'admin')
+  await admin.call('namespace.set', { edit_window: 60 })
+  const page = await browser.visit({ origin: strict.url })
+  await page.getByRole('textbox').fill('tom')
+  await page.keyboard.press('Enter')
+  await button(await openDialog(page, 'Privacy'), 'Delete account').click()
+  const dialog = page.getByRole('dialog', { name: 'Delete account' })
+  await dialog.getByLabel('Type tom to confirm').fill('tom')
+  await dialog.getByRole('switch').waitFor({ state: 'detached' })
+  await button(dialog, 'Delete account').click()
+  await page.getByText('Your account was deleted.').waitFor()
+})
+
 test('recent emoji leave the browser at a logout and at a revocation', async (t) => {
   const logOut = async (page) => {
     await button(page, 'Your account').click()

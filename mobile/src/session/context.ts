@@ -25,7 +25,7 @@ export interface Session {
   readonly register: (user: Registration) => Promise<void>
   /** logOut deletes the user's data from the phone. Without a network, the broker learns of it later. */
   readonly logOut: () => Promise<void>
-  /** deleteAccount erases the user and their messages on the broker. If a password is given, it must be right. */
+  /** deleteAccount erases the user, and their messages unless the broker must keep them. If a password is given, it must be right. */
   readonly deleteAccount: (password?: string) => Promise<void>
   /** enablePush asks for the permission to notify, and returns whether the user gave it. Call it after a tap. */
   readonly enablePush: () => Promise<boolean>

@@ -65,6 +65,13 @@ export async function endLogin(url: string, login: DeviceLogin): Promise<boolean
   }
 }
 
+/** eraseUser deletes an account. Where edit_window or a hook keeps its messages, they lose only their author. */
 export async function eraseUser(url: string, { user, token }: Login): Promise<void> {
-  await request(url, `/api/v1/users/${encodeURIComponent(userID(user))}?mode=erase`, { method: 'DELETE', token })
+  const remove = (mode: string) => request(url, `/api/v1/users/${encodeURIComponent(userID(user))}?mode=${mode}`, { method: 'DELETE', token })
+  try {
+    await remove('erase')
+  } catch (thrown) {
+    if (!(thrown instanceof ChatError && thrown.code === 'forbidden')) throw thrown
+    await remove('anonymise')
+  }
 }

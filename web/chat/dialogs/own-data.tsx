@@ -66,11 +66,13 @@ function save(data: Blob, name: string): void {
 function DeleteAccount({ chat, title, close }: DialogProps) {
   const t = useAccountTexts().account
   const { session, ui } = useApp()
+  useChanges(chat.rules)
+  const mayErase = chat.rules.isAdmin || !chat.rules.values.editWindow
   const erases = useSignal(true)
   const typed = useSignal('')
   // The request uses HTTP, because the node closes the user's connections before it can reply on them.
   const submit = async () => {
-    const mode = erases.value ? 'erase' : 'anonymise'
+    const mode = mayErase && erases.value ? 'erase' : 'anonymise'
     await request(chat.url, `${pathOf(chat)}?mode=${mode}`, { method: 'DELETE', token: session.token })
     await session.leave()
     ui.overlay.toast(() => t.deleted)
@@ -86,14 +88,16 @@ function DeleteAccount({ chat, title, close }: DialogProps) {
     >
       <p>{t.deleteAsk}</p>
       {chat.rules.isAdmin && <p class="problem">{t.deleteAdmin}</p>}
-      <Switch
-        label={t.eraseMessages}
-        hint={t.eraseHint}
-        isOn={erases.value}
-        change={isOn => {
-          erases.value = isOn
-        }}
-      />
+      {mayErase && (
+        <Switch
+          label={t.eraseMessages}
+          hint={t.eraseHint}
+          isOn={erases.value}
+          change={isOn => {
+            erases.value = isOn
+          }}
+        />
+      )}
       <label class="field">
         {t.typeToConfirm(chat.me.id)}
         <input
