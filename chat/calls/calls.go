@@ -27,7 +27,7 @@ type Config struct {
 	Store *storage.Store
 	Auth  Tokens
 
-	// Limits returns the current limits, which a reload replaces. With nil there are none.
+	// Limits returns the current limits, which a reload replaces. With nil, no limit applies.
 	Limits func() *limit.Limits
 
 	// Writers gives messages their turns while Log is full. With nil they do not wait.

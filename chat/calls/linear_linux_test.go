@@ -82,6 +82,11 @@ func textFunctions(t *testing.T) []textFunction {
 		}},
 		{"problem.AppendString", 0, func(in *sample) { problem.AppendString(nil, in.s) }},
 		{"envelope.DataOf envelope.ReplaceData", 0, func(in *sample) { _, _ = envelope.ReplaceData("a", in.tail, in.data) }},
+		{"envelope.MetaOf envelope.ReplaceMeta envelope.WithoutPushText", 0, func(in *sample) {
+			envelope.WithoutPushText(envelope.MetaOf(in.tail))
+			envelope.WithoutPushText(in.data)
+			_, _ = envelope.ReplaceMeta(in.tail, in.data)
+		}},
 		{"envelope.ReplaceShownTexts", 0, func(in *sample) {
 			envelope.ReplaceShownTexts("a", in.tail, func(s string) (string, bool) { return s, true })
 		}},

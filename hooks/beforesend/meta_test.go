@@ -14,6 +14,7 @@ func TestMaskedTextLeavesThePush(t *testing.T) {
 		{`,"meta":{"push":{"en":"555"}}`, `"replace"` + masked, `,"meta":{"push":true}` + masked},
 		{`,"meta":{"push":false}`, `"replace"` + masked, `,"meta":{"push":false}` + masked},
 		{`,"meta":{"push":"555"}`, `"replace","meta":{"push":"***"}` + masked, `,"meta":{"push":"***"}` + masked},
+		{`,"meta":{"push":"555"}`, `"replace","meta":{"push":"555"}` + masked, `,"meta":{"push":true}` + masked}, // an echo
 		{`,"meta":{"push":"555"}`, `"replace","meta":null` + masked, masked},
 		{`,"meta":{"push":"555"}`, `"replace"` + sent, `,"meta":{"push":"555"}` + sent},
 		{`,"meta":{"push":"555"}`, `"allow"`, `,"meta":{"push":"555"}` + sent},

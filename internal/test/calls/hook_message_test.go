@@ -127,7 +127,7 @@ func TestSecondHookGetsOnlyTheNewData(t *testing.T) {
 		mqtttest.Dial(t, n.At(), mqtttest.Options{User: "ann", ClientID: "phone"}).Say("r", `{"cid":"c","meta":{"k":1},"data":{"text":"hi"}}`)
 		want := madang.Message{
 			Namespace: "chat", Room: "r", User: "ann", Device: "phone", Type: "text",
-			Fields: []byte(`{"cid":"c","meta":{"k":1}}`), Data: []byte(`{"text":"ho"}`),
+			Fields: []byte(`{"cid":"c","meta":{"k":1}}`), Data: []byte(`{"text":"ho"}`), Meta: []byte(`{"k":1}`),
 		}
 		if diff := cmp.Diff(want, <-seen); diff != "" {
 			t.Error(diff)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/storage/command"
 )
 
@@ -45,7 +46,7 @@ func (w *world) beginRules() error {
 			return errors.New(r.Text())
 		}
 	}
-	time.Sleep(2 * time.Second)
+	clock.Sleep(w.ctx, 2*time.Second)
 	w.hasRules.Store(true)
 	return nil
 }
