@@ -45,7 +45,7 @@ func (s *Store) ViewOf(r *Room) View {
 // Unedited returns the view for a caller that shows only messages, and applies their edits itself with EditOf. Its
 // pages do not look up the messages of edits and reactions.
 func (v View) Unedited() View {
-	v.form = formUnedited
+	v.form = max(v.form, formUnedited) // The record is unedited too.
 	return v
 }
 

@@ -18,7 +18,7 @@ var entryReads = map[string][]string{
 	"Unedited":      {"storage", "chat/calls/history.go", "chat/cdn/window.go", "chat/push"},
 	"Record": {
 		"storage", "chat/transfer", "broker/delivery/allrooms.go", "node/inspect/delivery.go",
-		"chat/support/notes.go", "chat/unread/earlier.go",
+		"chat/support/notes.go", "chat/unread/earlier.go", "chat/files/read.go",
 	},
 }
 
