@@ -34,7 +34,8 @@ type (
 	// MessageHook checks a message before it is stored.
 	MessageHook = hooks.MessageHook
 	// Message is a message or an edit that is not stored yet. It has Namespace, Room, Type, the sender's User, Name, Guest and Device,
-	// and the other keys of the envelope in Fields. A hook may change only Meta and Data; Text and SetText help with the latter.
+	// and the other keys of the envelope in Fields. A hook may change only Meta and Data, the content.
+	// Text and SetText read and write the text in Data.
 	Message = hooks.Message
 
 	// DeletionHook checks a deletion before it is stored.

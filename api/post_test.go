@@ -46,10 +46,12 @@ func TestPostBodies(t *testing.T) {
 		{"", `{"data":[ 1 ],"type":"note"}`, []string{asJSON}, "note", `,"data":[ 1 ]`},
 		{"?type=note", `{"data":1,"type":"note"}`, []string{asJSON}, "note", `,"data":1`},
 		{
-			"", `{"data":{"a":1},"cid":"c3","target":4,"reply_to":5,"thread":6,"mentions":["bob"],"ttl":7,"collapse_key":"k","meta":{"m":1}}`,
+			"", `{"data":{"a":1},"cid":"c3","target":4,"reply_to":5,"thread":6,"mentions":["bob"],"ttl":7,` +
+				`"collapse_key":"k","meta":{"m":1}}`,
 			[]string{asJSON},
 			"text",
-			`,"cid":"c3","target":4,"reply_to":5,"thread":6,"mentions":["bob"],"ttl":7,"collapse_key":"k","meta":{"m":1},"data":{"a":1}`,
+			`,"cid":"c3","target":4,"reply_to":5,"thread":6,"mentions":["bob"],"ttl":7,` +
+				`"collapse_key":"k","meta":{"m":1},"data":{"a":1}`,
 		},
 		{"", "x", []string{asText, "Idempotency-Key: k1"}, "text", `,"cid":"k1","data":{"text":"x"}`},
 		{"?cid=k2", `{"data":{},"cid":"k2"}`, []string{asJSON, "Idempotency-Key: k2"}, "text", `,"cid":"k2","data":{}`},

@@ -155,7 +155,8 @@ func newRigWith(tb testing.TB, relations presence.Relations) *rig {
 	r, ready := &rig{log: log}, make(chan struct{})
 	close(ready)
 	b := New(Config{
-		Node: "one", Boot: 1, Store: store, Log: log, Auth: everybody{&r.recheck}, Calls: posting, Ready: ready, Logger: quiet, Workers: 1,
+		Node: "one", Boot: 1, Store: store, Log: log, Auth: everybody{&r.recheck}, Calls: posting,
+		Ready: ready, Logger: quiet, Workers: 1,
 		Rules: &publish.Rules{Access: access.Access{Rooms: store}, Posting: posting}, Visibility: presence.Visibility{Rooms: store, Relations: relations},
 		Limits: Limits{Limits: limit.Limits{
 			Packet: 16 << 20, Message: 256 << 10, InFlight: 1000, InFlightBytes: 1 << 20, Window: 1000, ConnectionBytes: 1 << 20,

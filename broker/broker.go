@@ -116,7 +116,8 @@ func New(cfg Config) *Broker {
 	b.pool = delivery.New(delivery.Config{
 		Store: cfg.Store, Log: cfg.Log, Access: cfg.Rules.Access, Visibility: cfg.Visibility,
 		Calls: cfg.Calls, Peers: cfg.Peers, Presence: b.presence,
-		Live: b.live, Streams: cfg.Streams, Clock: b.clock, Refusals: cfg.Refusals, Limits: limits.Limits, Logger: cfg.Logger, Events: cfg.Events, Workers: cfg.Workers, Alone: cfg.Alone,
+		Live: b.live, Streams: cfg.Streams, Clock: b.clock, Refusals: cfg.Refusals, Limits: limits.Limits,
+		Logger: cfg.Logger, Events: cfg.Events, Workers: cfg.Workers, Alone: cfg.Alone,
 		Cores: cfg.Cores,
 	})
 	return b

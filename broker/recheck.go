@@ -9,7 +9,8 @@ import (
 )
 
 // A client gets nothing that the log has after a change of its user, login or namespace, until the broker has checked
-// it again. Apply pauses the client before any worker can see a later entry, and the dispatcher resumes or disconnects it.
+// it again. Apply pauses the client before any worker can see a later entry, and the dispatcher resumes or
+// disconnects it.
 
 // pauseAffected pauses the clients whose access a batch may have revoked. Apply calls it.
 func (b *Broker) pauseAffected(ch *storage.Changes) {
@@ -55,7 +56,8 @@ func (b *Broker) recheckPaused() {
 func (c *client) pauseIfOutdated() (isPaused bool) {
 	old := c.Identity()
 	now, err := c.b.cfg.Auth.Recheck(old)
-	if isPaused = err != nil || now.Admin != old.Admin || now.Auditor != old.Auditor || now.Scopes != old.Scopes; isPaused {
+	isPaused = err != nil || now.Admin != old.Admin || now.Auditor != old.Auditor || now.Scopes != old.Scopes
+	if isPaused {
 		c.Pause()
 	}
 	return isPaused

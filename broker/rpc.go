@@ -195,7 +195,7 @@ func (c *client) renew(ctx context.Context, token string) *problem.Problem {
 		}
 	}
 	c.RecheckRooms(c.ID.Swap(&id))
-	if c.pauseIfOutdated() { // changes that ended the new token meanwhile were checked against the old one
+	if c.pauseIfOutdated() { // a revocation of the new token may have been checked against the old one
 		c.b.endPause(c)
 	}
 	return nil

@@ -109,7 +109,8 @@ func (c *client) addFilter(
 ) (qos byte, bad *problem.Problem) {
 	f := &pk.Filters[index]
 	if l := c.b.limits(); l.FiltersPerSubscribe > 0 && index >= l.FiltersPerSubscribe {
-		return 0, problem.Over(problem.Limit, limit.FiltersPerSubscribe, "A SUBSCRIBE has at most %d filters; send several.", l.FiltersPerSubscribe)
+		return 0, problem.Over(problem.Limit, limit.FiltersPerSubscribe,
+			"A SUBSCRIBE has at most %d filters; send several.", l.FiltersPerSubscribe)
 	}
 	if bad := c.b.checkTopic(f.Filter); bad != nil {
 		return 0, bad

@@ -81,7 +81,7 @@ type Account struct {
 }
 
 // Message is a message or an edit that is not stored yet. A MessageHook may change Data and Meta; other changes are
-// ignored. If it changes only Data, the message loses the text in meta.push, which may repeat what the hook has removed.
+// ignored. If it changes only Data, the message loses the text in meta.push, which may repeat what was removed.
 type Message struct {
 	Namespace string
 	Room      string

@@ -309,7 +309,9 @@ func drawCommand(t *rapid.T) command.Command {
 			}
 			return &command.SetRetention{NS: ns, By: by, Rule: rule, AtOnce: small("at once", 1) == 1, Setting: setting}
 		case 2:
-			return &command.EndRetentionWait{NS: ns, By: by, ID: small("id", 3), Withdraw: small("withdraw", 1) == 1, Setting: setting}
+			return &command.EndRetentionWait{
+				NS: ns, By: by, ID: small("id", 3), Withdraw: small("withdraw", 1) == 1, Setting: setting,
+			}
 		case 3:
 			return &command.DeclareRetention{Settings: []command.RetentionSetting{{Name: node}}}
 		}

@@ -261,7 +261,8 @@ func (s *Store) EachRoomEver(ns string, f func(*Room) error) error {
 			func(string, string) bool { return true }, roomsLook)
 		for i := 0; i < len(found.Rooms) && err == nil; i++ {
 			var r *Room
-			if r, err = s.storedRoom(RoomKey{NS: ns, Room: found.Rooms[i]}); r != nil {
+			r, err = s.storedRoom(RoomKey{NS: ns, Room: found.Rooms[i]})
+			if r != nil {
 				err = f(r)
 			}
 		}

@@ -47,7 +47,8 @@ func TestDeletedUserGetsNoMessages(t *testing.T) {
 			Key: someone("ann"), Run: 1, Room: "dm~ann~bob", Entries: []uint64{1}, States: []string{"k"}, To: command.DeletedTo{Room: "dm~ann~bob"}, Done: true,
 		})
 		l.done(&command.Append{Room: room("dm~ann~bob"), From: from("bob"), Type: TypeDelete, Target: 2, Tail: []byte(`,"target":2,"data":{}`)})
-		if all, err := l.s.View(room("dm~ann~bob")).Page(1, 9, 9, 1<<20); err != nil || len(all) != 4 || all[0].User != DeletedUser {
+		all, err := l.s.View(room("dm~ann~bob")).Page(1, 9, 9, 1<<20)
+		if err != nil || len(all) != 4 || all[0].User != DeletedUser {
 			t.Errorf("%s: %d entries, %v", mode, len(all), err)
 		}
 		if v, err := l.s.State(room("dm~ann~bob"), "k"); err != nil || v != nil && v.ChangedBy("ann") {

@@ -80,7 +80,8 @@ func (v View) EndOf(e *Entry) (end End, err error) {
 		end.IsReplaced, err = v.store.isReplaced(v.room, e)
 	} else if end.Expiry != 0 {
 		var r *Room
-		if r, err = v.store.Room(v.room); r != nil && r.IsOnHold() {
+		r, err = v.store.Room(v.room)
+		if r != nil && r.IsOnHold() {
 			end.Expiry = 0
 		}
 	}

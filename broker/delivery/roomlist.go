@@ -10,8 +10,8 @@ import (
 	"github.com/madang-chat/madang/storage"
 )
 
-// A subscriber to me/rooms has a listSync too, which sends each row as a packet of its own. This file decides when a room
-// is due for it: at once, but not for new messages, and without a first update.
+// A subscriber to me/rooms has a listSync too, which sends each row as a packet of its own. This file decides when
+// a room is due for it: at once, but not for new messages, and without a first update.
 
 // roomLists has the subscriptions of a worker to me/rooms.
 type roomLists struct {
@@ -22,7 +22,10 @@ type roomLists struct {
 }
 
 func newRoomLists() roomLists {
-	return roomLists{index[presence.User]{}, watches{}, map[*listSync]map[storage.RoomKey]bool{}, map[storage.ListChange]int64{}}
+	return roomLists{
+		users: index[presence.User]{}, watches: watches{},
+		loads: map[*listSync]map[storage.RoomKey]bool{}, banEnds: map[storage.ListChange]int64{},
+	}
 }
 
 // followRooms begins to send a client the changes of its user's list of rooms. With all, it gets a row for each room.
@@ -97,7 +100,8 @@ func (w *worker) roomDescribed(k storage.RoomKey, except string) {
 	all := w.lists.watches[k]
 	delete(w.lists.watches, k)
 	for s := range all.All() {
-		if s.watch(k.Room, 0); s.client.Session.User != except || topic.IsSelfRoom(k.Room) { // there the user is the peer
+		s.watch(k.Room, 0)
+		if s.client.Session.User != except || topic.IsSelfRoom(k.Room) { // there the user is the peer
 			w.roomDue(s, k.Room)
 		}
 	}
@@ -156,7 +160,8 @@ func (w *worker) resetList(c *Subscriber) {
 		return
 	}
 	w.unfollowRooms(c)
-	if w.followRooms(c, true); c.rowSync != nil {
+	w.followRooms(c, true)
+	if c.rowSync != nil {
 		for _, room := range old.rooms {
 			w.roomDue(c.rowSync, room)
 		}

@@ -43,7 +43,8 @@ func TestRowsShareTheirRoom(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if x, member := rows[0], i%2 == 0; x.Listed != member || strings.Contains(string(x.JSON), `"removed":true`) == member {
+		x, member := rows[0], i%2 == 0
+		if x.Listed != member || strings.Contains(string(x.JSON), `"removed":true`) == member {
 			t.Fatalf("client %d: %v %s", i, x.Listed, x.JSON)
 		}
 	}

@@ -47,7 +47,8 @@ func (s *Service) UserRegister(ctx context.Context, id auth.Identity, in UserReg
 			"user: names that begin with visitor. belong to the support desk of this namespace; choose another.")
 	}
 	if !id.Admin && s.cfg.Auth.SuspendsPassword(ns, user) {
-		return calls.Profile{}, problem.New(problem.Forbidden, "Passwords are off here (auth.oidc.password_form); log in with single sign-on.")
+		return calls.Profile{}, problem.New(problem.Forbidden,
+			"Passwords are off here (auth.oidc.password_form); log in with single sign-on.")
 	}
 	if topic.IsDots(user) {
 		if u, err := s.cfg.Store.User(ns, user); err == nil && !u.HasAccount() {

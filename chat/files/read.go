@@ -66,7 +66,8 @@ func (s *Service) viewOf(id auth.Identity, name string) (view, error) {
 // find returns a file that the view shows: one of a readable message, or an upload of the caller that has no message yet.
 func (s *Service) find(v view, file string) (storage.File, error) {
 	f, err := s.record(command.FileKey{Room: v.room, ID: file})
-	if err == nil && (f.Seq == 0 && f.Uploader != v.id.User || f.Seq > 0 && (f.Seq < v.from || !s.isShown(v.id, &f))) {
+	isOwnUpload := f.Seq == 0 && f.Uploader == v.id.User
+	if err == nil && !isOwnUpload && (f.Seq < max(v.from, 1) || !s.isShown(v.id, &f)) {
 		err = noFile(file)
 	}
 	return f, err

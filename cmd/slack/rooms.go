@@ -129,7 +129,8 @@ func (c *Converter) newRoom(list string, in *listedRoom) *Room {
 	r.hasLostPurpose = in.Topic.Value != "" && in.Purpose.Value != "" && in.Topic != in.Purpose
 	if about, _ := c.markdown(cmp.Or(in.Topic.Value, in.Purpose.Value)); about != "" {
 		r.hasCutTopic = len(about) > maxTopicBytes
-		r.settings.Attributes = map[string]json.RawMessage{"topic": problem.AppendString(nil, text.FirstBytes(about, maxTopicBytes))}
+		about = text.FirstBytes(about, maxTopicBytes)
+		r.settings.Attributes = map[string]json.RawMessage{"topic": problem.AppendString(nil, about)}
 	}
 	return r
 }

@@ -299,7 +299,8 @@ func TestShorterRetentionOfTheBackupWaits(t *testing.T) {
 			n := w.start(dir, "backup.retention="+retention)
 			sim.Sleep(t, 70*time.Second)
 			age := n.Store().Retentions().InForce(command.BackupSetting).Age
-			if alert := n.Metric(`madang_alert{name="retention_waiting"}`); age != 48*time.Hour || (alert == 1) != (retention == "1h") {
+			alert := n.Metric(`madang_alert{name="retention_waiting"}`)
+			if age != 48*time.Hour || (alert == 1) != (retention == "1h") {
 				t.Errorf("with %s the backup keeps %v, and the alert is %v", retention, age, alert)
 			}
 			n.Stop()

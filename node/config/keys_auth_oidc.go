@@ -63,7 +63,8 @@ func authOIDCKeys() []*Key {
 		},
 		{
 			Name: "auth.oidc.password_form", Default: "true", field: func(c *Config) any { return &o(c).PasswordForm },
-			Doc: "Offer passwords beside single sign-on. false [suspends stored passwords](../operate/sso.md#require-single-sign-on).",
+			Doc: "Offer passwords beside single sign-on. " +
+				"false [suspends stored passwords](../operate/sso.md#require-single-sign-on).",
 		},
 		{
 			Name: "auth.oidc.password_users", field: func(c *Config) any { return &o(c).PasswordUsers },

@@ -50,7 +50,8 @@ func TestScheduleVisitsOnlyWhatIsDue(t *testing.T) {
 	} {
 		step.do()
 		err := s.run(t.Context(), step.at*minute)
-		if n, m := scans.Swap(0), visits.Swap(0); !errors.Is(err, failure) || n != step.scans || m != step.visits || len(s.queue) > 1440 {
+		n, m := scans.Swap(0), visits.Swap(0)
+		if !errors.Is(err, failure) || n != step.scans || m != step.visits || len(s.queue) > 1440 {
 			t.Errorf("%s: %d scans and %d visits, %d items in memory; %v", step.name, n, m, len(s.queue), err)
 		}
 	}

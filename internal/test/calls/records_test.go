@@ -244,7 +244,8 @@ func TestOperatorResolvesASuspendedTenant(t *testing.T) {
 			ask(own, "PUT /rooms/visit/hold", "", code("suspended"))
 		}
 		expectTexts(t, "as a user", s.ask("GET /users/ann/export", "", inBirch, "Madang-As: ann"), code("suspended"))
-		expectTexts(t, "the admin as a user", s.operator.ask("GET /users/ann/export", "", inBirch, "Madang-As: ann"), "send_as")
+		asAnn := s.operator.ask("GET /users/ann/export", "", inBirch, "Madang-As: ann")
+		expectTexts(t, "the admin as a user", asAnn, "send_as")
 		ask(s.caller, "DELETE /users/ann?mode=erase", "", `"mode":"erase"`)
 		ask(s.operator, "DELETE /users/admin?mode=erase", "", `"mode":"erase"`)
 		s.operator.expect("GET /whoami", "", `"admin":true`)

@@ -20,7 +20,9 @@ var (
 )
 
 func messageTo(room command.RoomKey) command.Command {
-	return &command.Append{Room: room, From: byOwner, Type: "text", Tail: []byte(`,"data":"x"`), AutoCreate: command.Public}
+	return &command.Append{
+		Room: room, From: byOwner, Type: "text", Tail: []byte(`,"data":"x"`), AutoCreate: command.Public,
+	}
 }
 
 func (n *wholeNode) propose(cmd command.Command) (command.Result, error) {
@@ -53,9 +55,10 @@ func (w *world) beginRules() error {
 
 // checkRules checks that Apply refuses each forbidden command, if it gets there.
 func (n *wholeNode) checkRules() {
+	owner := command.UserKey{NS: keptRoom.NS, User: byOwner.User}
 	for cmd, want := range map[command.Command]command.Outcome{
-		&command.RoomDelete{Room: keptRoom, By: byOwner}:                                                                 command.Forbidden,
-		&command.DeleteUser{Key: command.UserKey{NS: keptRoom.NS, User: byOwner.User}, By: byOwner, Mode: command.Erase}: command.Forbidden,
+		&command.RoomDelete{Room: keptRoom, By: byOwner}:                  command.Forbidden,
+		&command.DeleteUser{Key: owner, By: byOwner, Mode: command.Erase}: command.Forbidden,
 		messageTo(pausedRoom): command.Paused,
 	} {
 		if r, err := n.propose(cmd); err == nil && r.Outcome != want && !n.p.hasEnded() {

@@ -84,5 +84,6 @@ func (conn *connection) hasRecord(room string, entry object) bool {
 	conn.receive()
 	got := conn.entries[entryKey(room, entry.number("seq"))]
 	isMissing := func(mark string) bool { return !slices.Contains(contentMarks(got), mark) }
-	return conn.accountsFor(room, entry.number("seq")) && (got == nil || !slices.ContainsFunc(contentMarks(entry), isMissing))
+	return conn.accountsFor(room, entry.number("seq")) &&
+		(got == nil || !slices.ContainsFunc(contentMarks(entry), isMissing))
 }
