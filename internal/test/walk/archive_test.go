@@ -65,7 +65,7 @@ func (s scene) checkArchive(archive session, checked map[string]uint64) {
 		for _, line := range linesOf(s.exportOf(name), "entry") {
 			entry := decode(line).child("entry")
 			seq := entry.number("seq")
-			if seq <= checked[name] || seq > archive.heads[name] || entry["expired"] == true {
+			if seq <= checked[name] || seq > archive.heads[name] {
 				continue
 			}
 			s.expectAgreement("the export and the archive", func() (string, string) {
@@ -82,6 +82,10 @@ func (s scene) checkArchive(archive session, checked map[string]uint64) {
 // hasRecord reports whether the connection has received an entry with all its texts, or a gap that contains it.
 func (conn *connection) hasRecord(room string, entry object) bool {
 	conn.receive()
+	declaresExpiry := func(sync object) bool { return sync["room"] == room && sync.child("skipped").number("expired") > 0 }
+	if entry["deleted"] == true && slices.ContainsFunc(conn.syncs, declaresExpiry) { // The export has only a stub too.
+		return true
+	}
 	got := conn.entries[entryKey(room, entry.number("seq"))]
 	isMissing := func(mark string) bool { return !slices.Contains(contentMarks(got), mark) }
 	return conn.accountsFor(room, entry.number("seq")) &&
