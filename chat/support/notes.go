@@ -6,9 +6,6 @@ import (
 	"github.com/madang-chat/madang/storage"
 )
 
-// noteBytes bounds one read of the room desk.
-const noteBytes = 1 << 20
-
 // noteIndex has the notes of a desk by conversation. It reads the room desk once, at the first erasure, and later only its
 // new entries. An edit cannot take a note out of it.
 type noteIndex struct {
