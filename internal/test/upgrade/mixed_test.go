@@ -3,6 +3,7 @@
 package upgrade_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"math/rand/v2"
 	"net/http"
@@ -15,6 +16,7 @@ import (
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/process"
 	"github.com/madang-chat/madang/internal/test/release"
+	"github.com/madang-chat/madang/internal/test/webtest"
 	"github.com/madang-chat/madang/storage/since"
 )
 
@@ -40,6 +42,7 @@ func TestMixedClusterHasEqualData(t *testing.T) {
 		c.live(fmt.Sprint("mixed", i))
 		c.connectFleet(c.nodes[i])
 		c.sendFile(i, 1-i) // each version reads a file of the other
+		c.destroyLate(i, http.StatusOK)
 		c.pushToDeadToken(browsers, fmt.Sprint("mixed", i))
 		if since.Newest > release.Level {
 			status, answer := c.admin(3).Send(t, "POST /cluster/upgrade", "")
@@ -65,6 +68,7 @@ func TestMixedClusterHasEqualData(t *testing.T) {
 	c.awaitLevel(since.Newest)
 	c.live("raised")
 	c.sendFile(0, 3)
+	c.destroyLate(2, http.StatusForbidden)
 	erased := c.lives[slices.IndexFunc(c.lives, func(l *life) bool { return l.mode == "erase" })]
 	c.live("later")
 	c.await("the rules of level 3 erase retained values", func() bool { return c.hasRetained(c.lives[0]) && !c.hasRetained(erased) })
@@ -102,5 +106,27 @@ func (c *cluster) connectFleet(n *node) {
 		device := mqtttest.Dial(c.t, n.at(), mqtttest.Options{User: "fleet", ClientID: fmt.Sprint(n.name, "-", i), Keep: true})
 		device.Subscribe("meters/shared")
 		device.Disconnect()
+	}
+}
+
+// destroyLate lets a user of a new tenant replace a file, delete a room and erase the account after edit_window.
+func (c *cluster) destroyLate(node, wantStatus int) {
+	c.t.Helper()
+	tenant := fmt.Sprint("kept", node)
+	c.admin(node).Must(c.t, "PUT /namespaces/"+tenant, map[string]any{"rules": map[string]any{"edit_window": 1}})
+	user := webtest.Login(c.t, c.nodes[node].web, tenant+"/ann", "x")
+	var file struct{ ID string }
+	if status, answer := user.Send(c.t, "POST /rooms/deal/files", fileContent); json.Unmarshal(answer, &file) != nil {
+		c.t.Fatalf("an upload: %d %s", status, answer)
+	}
+	const post = "POST /rooms/deal/messages"
+	user.Must(c.t, post, map[string]any{"data": "yes", "collapse_key": "k", "files": []string{file.ID}})
+	sent := time.Now()
+	c.await("the window has passed", func() bool { return time.Since(sent) > 2*time.Second })
+	user.Must(c.t, post, map[string]any{"data": "no", "collapse_key": "k"})
+	for _, line := range []string{"DELETE /rooms/deal", "DELETE /users/ann?mode=erase"} {
+		if status, answer := user.Send(c.t, line, ""); status != wantStatus {
+			c.t.Errorf("%s at %s: %d %s", line, c.nodes[node].name, status, answer)
+		}
 	}
 }
