@@ -327,7 +327,7 @@ test('the deletion of the account needs the right password and a network', async
 })
 
 test('with edit_window, the deletion of the account keeps its messages', async () => {
-  const strict = await startNode()
+  const strict = await startNode({ dev: true })
   try {
     const { token } = await api(strict, '', 'POST', 'auth/login', { user: 'admin', password })
     await api(strict, token as string, 'PATCH', 'namespace', { edit_window: 60 })
