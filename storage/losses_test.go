@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/madang-chat/madang/hooks"
+	hook "github.com/madang-chat/madang/hooks/deletion"
 	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/since"
 )
@@ -107,7 +107,7 @@ func TestEveryLossIsChecked(t *testing.T) {
 	}
 	covered := strings.Fields(losesNothing)
 	for _, attempt := range attempts {
-		if kind := hooks.DeletionOf(attempt.commands[0]).Kind; kind != attempt.kind {
+		if kind := hook.Of(attempt.commands[0]).Kind; kind != attempt.kind {
 			t.Errorf("the hook hears of %+v as %q, want %q", attempt.commands[0], kind, attempt.kind)
 		}
 		for _, rule := range []string{"no rule", "a hold", "edit_window"} {

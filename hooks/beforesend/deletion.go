@@ -5,13 +5,14 @@ import (
 	"errors"
 
 	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/deletion"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage/command"
 )
 
 // CheckDeletion asks the program about the command of a call, and blocks meanwhile. Ask does that for one message.
 func (a *Client) CheckDeletion(ctx context.Context, cmd command.Command) *problem.Problem {
-	d := hooks.DeletionOf(cmd)
+	d := deletion.Of(cmd)
 	if a == nil || a.program == nil || a.program.to.Deletion == nil || d.Kind == "" || d.Seq != 0 {
 		return nil
 	}

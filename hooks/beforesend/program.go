@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/deletion"
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/protocol/envelope"
 	"github.com/madang-chat/madang/storage/command"
@@ -34,7 +35,7 @@ func hasContent(c *command.Append) bool {
 func (p *Program) check(ctx context.Context, c *command.Append, files []byte, limit int) (tail []byte, err error) {
 	switch {
 	case c.Type == envelope.TypeDelete && p.Deletion != nil:
-		err = p.Deletion.CheckDeletion(ctx, hooks.DeletionOf(c))
+		err = p.Deletion.CheckDeletion(ctx, deletion.Of(c))
 	case c.Type == envelope.TypeReaction && p.Reaction != nil:
 		err = p.Reaction.CheckReaction(ctx, hooks.Reaction{
 			Namespace: c.Room.NS, Room: c.Room.Room, Seq: c.Target, User: c.From.User, Guest: c.From.Guest,

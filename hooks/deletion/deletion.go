@@ -1,16 +1,18 @@
-package hooks
+// Package deletion says which commands the hook for deletions is asked about.
+package deletion
 
 import (
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/protocol/envelope"
 	"github.com/madang-chat/madang/storage/command"
 )
 
-// DeletionOf returns a command as the hook for deletions sees it. Its Kind is "" if that hook is not asked.
-func DeletionOf(cmd command.Command) Deletion {
-	of := func(kind string, k command.RoomKey, by command.Actor) Deletion {
-		return Deletion{Kind: kind, Namespace: k.NS, Room: k.Room, User: by.User, Admin: by.Admin}
+// Of returns a command as the hook for deletions sees it. Its Kind is "" if that hook is not asked.
+func Of(cmd command.Command) hooks.Deletion {
+	of := func(kind string, k command.RoomKey, by command.Actor) hooks.Deletion {
+		return hooks.Deletion{Kind: kind, Namespace: k.NS, Room: k.Room, User: by.User, Admin: by.Admin}
 	}
-	var d Deletion
+	var d hooks.Deletion
 	switch c := cmd.(type) {
 	case *command.Append:
 		if c.Type == envelope.TypeDelete {
