@@ -1,6 +1,7 @@
 // Starts nodes of bin/madang for tests, each with ports and a data directory of its own.
 import { spawn } from 'node:child_process'
 import { randomInt } from 'node:crypto'
+import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { createServer } from 'node:net'
@@ -13,16 +14,20 @@ export const binary = process.env.MADANG ?? new URL('../../bin/madang', import.m
 // The ports lie below the range that the kernel assigns, so no other socket gets one while its node is down.
 let nextPort = randomInt(20_000, 30_000)
 
+// A UDP socket with the same number reserves the port against other test files, until this process ends.
 export async function freePort() {
   const port = nextPort++
-  const server = createServer().listen(port, '127.0.0.1')
+  const reservation = createSocket('udp4').bind(port, '127.0.0.1').unref()
   try {
+    await once(reservation, 'listening')
+    const server = createServer().listen(port, '127.0.0.1')
     await once(server, 'listening')
+    await once(server.close(), 'close')
   } catch (error) {
+    reservation.close()
     if (error.code === 'EADDRINUSE') return freePort()
     throw error
   }
-  await once(server.close(), 'close')
   return port
 }
 
@@ -80,8 +85,10 @@ export async function startCluster(size, settingsOf = () => [], relay = (_, port
   const addresses = await Promise.all(ports.map(async (port, i) => `127.0.0.1:${await relay(i, port)}`))
   const shared = [`cluster.bootstrap_expect=${size}`, `cluster.join=${addresses}`]
   const ownOf = (i) => [`node.name=n${i + 1}`, `cluster.advertise=${addresses[i]}`, ...settingsOf(i)]
-  const nodes = await Promise.all(ports.map((clusterPort, i) => start({ ...options, clusterPort, set: [...shared, ...ownOf(i)] })))
+  const starts = ports.map((clusterPort, i) => start({ ...options, clusterPort, set: [...shared, ...ownOf(i)] }))
+  const nodes = (await Promise.allSettled(starts)).flatMap(({ value }) => value ?? [])
   try {
+    await Promise.all(starts)
     for (const node of nodes) await until(() => hasRaisedLevel(node))
   } catch (error) {
     await Promise.all(nodes.map((node) => node.stop()))
