@@ -335,7 +335,7 @@ test('with edit_window, the deletion of the account keeps its messages', async (
     await app.session.logIn('ann', password)
     await online(app)
     await app.session.deleteAccount()
-    expect(await api(strict, token as string, 'GET', 'users/ann')).toMatchObject({ removed: { mode: 'anonymise' } })
+    expect(await api(strict, token as string, 'GET', 'users/ann')).toMatchObject({ deleted: 'anonymise' })
   } finally {
     await quitAll()
     await strict.stop()
