@@ -14,13 +14,11 @@ const droppedOfEntries = {
   'edited.ts': 'A message says only whether it was edited.',
   'from.deleted': 'The id deleted~ says the same; isDeletedUser reads it.',
   'from.device': ofThatTime,
-  if_ver: 'It is a condition for writing a state value, and means nothing in a message.',
   n: 'Only the list of rooms needs it, to count unread messages.',
 }
 const droppedOfEvents = {
   'broadcast.cid': 'Only the sender needs it.',
   'broadcast.from.device': ofThatTime,
-  'broadcast.if_ver': droppedOfEntries.if_ver,
   'broadcast.n': 'Broadcasts have no count of unread ones.',
   'notice.n': 'The call inbox counts the unread notices.',
   'notice.user': 'It is always the user of the chat.',
