@@ -13,7 +13,7 @@ import (
 type Facts struct {
 	Members            []string  // names of the nodes of the cluster
 	LeaderLost         time.Time // zero = a leader is known
-	IsStarting         bool      // the node has not been ready since its start
+	IsStarting         bool      // the node has not been ready since startup
 	Applied            uint64    // index of the newest applied raft entry
 	OthersApplied      uint64    // the highest such index of the other nodes
 	ForeignSeeds       []string  // These nodes of cluster.join belong to another cluster.
