@@ -5,10 +5,13 @@ import (
 	"errors"
 	"log/slog"
 	"net/netip"
+	"runtime"
 	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"golang.org/x/time/rate"
 
 	"github.com/madang-chat/madang/broker/gate"
 	"github.com/madang-chat/madang/internal/clock"
@@ -62,10 +65,13 @@ type host struct {
 	limit     atomic.Int64 // bytes in one outgoing queue
 	bytes     byteCounts
 	pollers   pollers
+	deflaters chan struct{} // has an element for each packet that is being compressed
+	excess    *rate.Limiter // of inflated bytes beyond freeRatio
 }
 
 func newHost(name string, queueLimit int, traffic func() uint64, log *slog.Logger) *host {
 	h := &host{name: name, began: clock.Now(), log: log, pollers: pollers{traffic: traffic}}
+	h.deflaters, h.excess = make(chan struct{}, runtime.GOMAXPROCS(0)), rate.NewLimiter(excessPerSecond, excessPerSecond)
 	h.setLimit(queueLimit)
 	return h
 }
@@ -96,7 +102,7 @@ type Conn struct {
 	remote netip.AddrPort
 	client netip.Addr // see Client
 
-	queued     atomic.Int64 // bytes of pending, sealed and wire
+	queued     atomic.Int64 // bytes of pending, wsConn.framed, sealed and wire
 	stalled    atomic.Int64 // when the socket stopped taking bytes, in ns after host.began; 0 = not stalled
 	onWritable atomic.Pointer[func()]
 	readErr    error       // ends reading for good; owned by the reader
@@ -106,7 +112,7 @@ type Conn struct {
 	// sending is set, the background goroutine owns them.
 	wmu         sync.Mutex
 	fdClosed    bool           // the descriptor is closed or is being closed
-	header      [headroom]byte // of the frame that is being made
+	header      [headroom]byte // of the frame that sendDirect sends
 	wire        queue          // bytes in their final form: framed and encrypted
 	sendErr     syscall.Errno
 	waiting     bool          // sendFn waits for room in the socket
@@ -203,6 +209,9 @@ func (c *Conn) markClosed() bool {
 		_ = c.tcp.SetLinger(0) // discard the kernel's buffer too: the client does not read it
 	}
 	c.queued.Add(-int64(c.pending.drop() + c.sealed.drop()))
+	if c.ws != nil {
+		c.queued.Add(-int64(c.ws.framed.drop()))
+	}
 	if c.grace != nil {
 		c.grace.Stop()
 	}
@@ -263,6 +272,7 @@ func (c *Conn) run(h Handler) {
 			c.host.panicked(c, v)
 		}
 		_ = c.Close()
+		c.endInflating()
 		c.wait()
 		if c.end != nil {
 			c.end()

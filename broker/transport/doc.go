@@ -7,6 +7,8 @@
 //	Queue ──> pending ──> [WebSocket frame] ──> [TLS record ──> sealed] ──> wire ──> one send or sendmsg
 //	          (mu)                                  (mu)                   (wmu, or the background goroutine)
 //
+// Compressed packets join this path as finished frames (deflate_queue.go).
+//
 // Queue and Flush never wait for a client. When the socket is full, the Conn starts a temporary background goroutine.
 // It owns wire, sends the rest as the client reads, and then calls the owner's callback. An idle Conn holds no buffer
 // in either direction.

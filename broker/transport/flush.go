@@ -22,18 +22,24 @@ func (c *Conn) Queue(b []byte, shared bool) bool { return c.enqueue(b, shared, f
 func (c *Conn) QueueLast(b []byte) { c.enqueue(b, false, true) }
 
 func (c *Conn) enqueue(b []byte, shared, isLast bool) bool {
-	n := int64(len(b))
 	c.mu.Lock()
-	if !c.open.Load() || c.queued.Load()+n > c.host.limit.Load() {
-		c.mu.Unlock()
+	defer c.mu.Unlock()
+	if !c.reserveLocked(len(b)) {
 		return false
 	}
-	c.queued.Add(n)
 	c.pending.add(b, shared)
 	if isLast {
 		c.open.Store(false)
 	}
-	c.mu.Unlock()
+	return true
+}
+
+// reserveLocked counts n bytes as queued. It returns false if the connection or its queue takes no more.
+func (c *Conn) reserveLocked(n int) bool {
+	if !c.open.Load() || c.queued.Load()+int64(n) > c.host.limit.Load() {
+		return false
+	}
+	c.queued.Add(int64(n))
 	return true
 }
 
@@ -51,8 +57,8 @@ func (c *Conn) StalledFor() time.Duration {
 }
 
 // Flush sends the queue, with one system call if possible, and never blocks. done=false without an error means that
-// the socket is full. The function of SetOnWritable is then called once when all bytes are sent; until then Flush
-// returns false at once. After an error the connection is closed.
+// the socket is full, or that a packet is being compressed. The function of SetOnWritable is then called once when all
+// bytes are sent; until then Flush returns false at once. After an error the connection is closed.
 func (c *Conn) Flush() (done bool, err error) {
 	c.wmu.Lock()
 	defer c.wmu.Unlock()
@@ -133,6 +139,10 @@ func (c *Conn) flush(want bool) (bool, error) {
 			if !more {
 				return true, nil
 			}
+			if c.wire.head == nil {
+				c.startSending(want)
+				return false, nil
+			}
 		}
 		if err := c.sendNow(); err != nil {
 			c.abandon()
@@ -156,7 +166,7 @@ func (c *Conn) single() []byte {
 			return nil // flush gets the same result
 		}
 	}
-	if c.wire.head.next != nil {
+	if c.wire.head == nil || c.wire.head.next != nil {
 		return nil
 	}
 	return c.wire.head.b
@@ -209,7 +219,12 @@ func (c *Conn) sendInBackground(before, done chan struct{}) {
 		close(done)
 	}()
 	for {
-		err := c.sendWait()
+		var err error
+		if c.wire.head == nil {
+			c.deflateFirst()
+		} else {
+			err = c.sendWait()
+		}
 		c.wmu.Lock()
 		more := c.wire.head != nil
 		if err == nil && !more {
@@ -234,7 +249,7 @@ func (c *Conn) sendInBackground(before, done chan struct{}) {
 }
 
 // fill moves queued bytes to the empty wire, framed and encrypted. It returns false when there is nothing to send.
-// The caller holds wmu.
+// If it returns true and wire is still empty, deflateFirst must run next. The caller holds wmu.
 func (c *Conn) fill() (bool, error) {
 	for {
 		c.mu.Lock()
@@ -249,6 +264,10 @@ func (c *Conn) fill() (bool, error) {
 		}
 		if c.tls == nil && c.ws == nil {
 			c.wire.take(&c.pending)
+		}
+		if c.ws != nil && c.ws.framed.head != nil && c.ws.framed.head.mustDeflate {
+			c.mu.Unlock()
+			return true, nil
 		}
 		closing := c.state == stateClosing
 		batch := c.cutBatchLocked()
@@ -279,14 +298,22 @@ func (c *Conn) fill() (bool, error) {
 	}
 }
 
-// cutBatchLocked removes about sealBatch bytes from pending. On WebSocket it returns them as frames. The caller holds
-// wmu and mu.
+// cutBatchLocked removes the next bytes from the queue, usually about sealBatch. On WebSocket it returns whole frames.
+// The caller holds wmu and mu.
 func (c *Conn) cutBatchLocked() queue {
-	if c.ws == nil || c.pending.n == 0 {
+	switch {
+	case c.ws == nil:
 		return c.pending.cut(sealBatch)
+	case c.ws.framed.head != nil:
+		return c.cutFramedLocked()
 	}
+	return c.cutFramesLocked()
+}
+
+// cutFramesLocked removes about sealBatch bytes from pending, and returns them as frames.
+func (c *Conn) cutFramesLocked() queue {
 	before := c.pending.n
-	frames := c.ws.framing.cutFrames(&c.pending, &c.header)
+	frames := c.ws.framing.cutFrames(&c.pending, &c.ws.header)
 	c.queued.Add(int64(frames.n + c.pending.n - before)) // the headers
 	return frames
 }
@@ -333,15 +360,14 @@ func (c *Conn) wrapControl(frame []byte) error {
 func (c *Conn) control(frame []byte) {
 	c.wmu.Lock()
 	defer c.wmu.Unlock()
-	if c.sending {
+	if c.stalled.Load() != 0 {
 		return
 	}
 	c.mu.Lock()
-	open := c.state == stateOpen
-	c.mu.Unlock()
-	if !open || c.wrapControl(frame) != nil {
-		return
+	if c.reserveLocked(len(frame)) {
+		c.ws.framed.add(frame, false)
 	}
+	c.mu.Unlock()
 	_, _ = c.flush(false)
 }
 

@@ -23,6 +23,8 @@ const (
 	opPing     = 0x9
 	opPong     = 0xA
 
+	flagCompressed = 0x40 // RSV1 in the first frame of a message
+
 	maxControl = 125 // bytes in a control frame
 )
 
@@ -58,7 +60,11 @@ type frameReader struct {
 	op         uint8 // opcode of the current frame
 	inFrame    bool  // head is complete and left counts
 	fragmented bool  // a binary message is not finished
-	control    []byte
+
+	mayBeCompressed bool // the client has agreed to permessage-deflate
+	isCompressed    bool // the next payload belongs to a compressed message
+
+	control []byte
 }
 
 // controlSink gets every control frame. payload is valid during the call. An error ends the stream.
@@ -68,13 +74,16 @@ type controlSink interface {
 
 // feed takes the next bytes of the stream. It moves the unmasked payload of data frames to the front of p and returns
 // its length. On an error, the n bytes before it are valid.
-func (f *frameReader) feed(p []byte, sink controlSink) (n int, err error) {
-	for at := 0; ; {
+//
+// feed stops when isCompressed changes, so that the payload is either all compressed or all plain. at is the number of
+// bytes that it has consumed.
+func (f *frameReader) feed(p []byte, sink controlSink) (n, at int, err error) {
+	for wasCompressed := f.isCompressed; f.isCompressed == wasCompressed; {
 		if !f.inFrame {
 			used, done, err := f.header(p[at:])
 			at += used
-			if err != nil || !done {
-				return n, err
+			if err != nil || !done || f.isCompressed != wasCompressed {
+				return n, at, err
 			}
 		}
 		k := int(min(uint64(len(p)-at), f.left))
@@ -89,17 +98,19 @@ func (f *frameReader) feed(p []byte, sink controlSink) (n int, err error) {
 			f.unmask(f.control[size:], b)
 		}
 		if f.left > 0 {
-			return n, nil
+			return n, at, nil
 		}
 		f.inFrame = false
+		f.isCompressed = f.isCompressed && f.fragmented
 		if f.op >= opClose {
 			err := sink.onControl(f.op, f.control)
 			f.control = nil
 			if err != nil {
-				return n, err
+				return n, at, err
 			}
 		}
 	}
+	return n, at, nil
 }
 
 // header reads the header from the front of p. done means that it is complete and the payload follows.
@@ -148,6 +159,7 @@ func (f *frameReader) header(p []byte) (used int, done bool, err error) {
 		}
 		f.message += f.left
 		f.fragmented = f.head[0]&0x80 == 0
+		f.isCompressed = f.isCompressed || f.head[0]&flagCompressed != 0
 	}
 	f.inFrame = true
 	return used, true, nil
@@ -166,9 +178,12 @@ func headerSize(second byte) int {
 
 // check validates the first two bytes of a frame.
 func (f *frameReader) check(b0, b1 byte) error {
+	if f.mayBeCompressed && b0&0x0f != opContinue && b0&0x0f < opClose {
+		b0 &^= flagCompressed
+	}
 	switch op := b0 & 0x0f; {
 	case b0&0x70 != 0:
-		return protocolError("reserved bits are set; no extension was agreed")
+		return protocolError("reserved bits are set that no agreed extension uses")
 	case b1&0x80 == 0:
 		return protocolError("frame is not masked")
 	case op == opText:

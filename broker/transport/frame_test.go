@@ -46,7 +46,7 @@ func feedAll(f *frameReader, in []byte, step int, sink controlSink) ([]byte, err
 	for len(in) > 0 {
 		p := bytes.Clone(in[:min(step, len(in))])
 		in = in[len(p):]
-		n, err := f.feed(p, sink)
+		n, _, err := f.feed(p, sink)
 		out = append(out, p[:n]...)
 		if err != nil {
 			return out, err
@@ -230,11 +230,11 @@ func TestFramesTakeNoMemory(t *testing.T) {
 	body := make([]byte, 8<<10)
 	allocs := testing.AllocsPerRun(10, func() {
 		f := frameReader{limit: 256 << 20}
-		if _, err := f.feed(head, nil); err != nil {
+		if _, _, err := f.feed(head, nil); err != nil {
 			t.Fatal(err)
 		}
 		for range 10 {
-			if n, err := f.feed(body, nil); n != len(body) || err != nil {
+			if n, _, err := f.feed(body, nil); n != len(body) || err != nil {
 				t.Fatal(n, err)
 			}
 		}

@@ -13,24 +13,24 @@ const (
 	maxPart = 64 << 10
 )
 
-// framing decides where the WebSocket messages to one client end. Each message is one frame.
-type framing struct {
+// Framing decides where the WebSocket messages to one client end. Each message is one frame.
+type Framing struct {
 	limit  int32 // bytes in a message
 	splits bool  // a message may end inside a packet; otherwise a packet above limit gets a message of its own
 }
 
 // framingOf returns the framing that the query of a handshake asks for. A browser sees only whole messages, so on a
 // slow link it needs small ones to notice that bytes arrive.
-func framingOf(query url.Values) framing {
+func framingOf(query url.Values) Framing {
 	part, err := strconv.Atoi(query.Get("part"))
 	if err != nil || part <= 0 {
-		return framing{limit: maxJoined}
+		return Framing{limit: maxJoined}
 	}
-	return framing{limit: int32(min(max(part, minPart), maxPart)), splits: true}
+	return Framing{limit: int32(min(max(part, minPart), maxPart)), splits: true}
 }
 
 // isOneMessage reports whether the packets in b may share a message.
-func (f framing) isOneMessage(b []byte) bool {
+func (f Framing) isOneMessage(b []byte) bool {
 	if len(b) <= int(f.limit) {
 		return true
 	}
@@ -40,7 +40,7 @@ func (f framing) isOneMessage(b []byte) bool {
 
 // cutFrames removes about sealBatch bytes from the front of packets, and returns them as frames. Bytes that fit into
 // one message are not copied. header is scratch memory.
-func (f framing) cutFrames(packets *queue, header *[headroom]byte) (frames queue) {
+func (f Framing) cutFrames(packets *queue, header *[headroom]byte) (frames queue) {
 	for packets.n > 0 && frames.n < sealBatch {
 		size := f.messageSize(packets)
 		if size == packets.n && frames.n == 0 {
@@ -55,7 +55,7 @@ func (f framing) cutFrames(packets *queue, header *[headroom]byte) (frames queue
 }
 
 // messageSize returns how many bytes at the front of packets make the next message.
-func (f framing) messageSize(packets *queue) int {
+func (f Framing) messageSize(packets *queue) int {
 	limit := int(f.limit)
 	if f.splits || packets.n <= limit {
 		return min(packets.n, limit)

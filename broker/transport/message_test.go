@@ -113,8 +113,8 @@ func TestWebSocketMessagesEndWithPackets(t *testing.T) {
 }
 
 func TestPartIsClamped(t *testing.T) {
-	whole := framing{limit: maxJoined}
-	for part, want := range map[string]framing{
+	whole := Framing{limit: maxJoined}
+	for part, want := range map[string]Framing{
 		"": whole, "0": whole, "-5": whole, "many": whole,
 		"1": {minPart, true}, "2048": {2048, true}, "99999999999": {maxPart, true},
 	} {

@@ -62,9 +62,14 @@ func NewPacketReader(r io.Reader) *PacketReader {
 // at once.
 func (pr *PacketReader) OnPuback(f func(id uint16)) { pr.onPuback = f }
 
-// OnPart sets a function that gets the number of bytes when a part of a packet arrives. It runs on the goroutine that
-// calls Next.
-func (pr *PacketReader) OnPart(f func(n int)) { pr.onPart = f }
+// OnPart sets a function that gets the number of bytes when a part of a packet or of a compressed message arrives. Like
+// the function of OnPuback, it must not block and may run on any goroutine.
+func (pr *PacketReader) OnPart(f func(n int)) {
+	pr.onPart = f
+	if pr.conn != nil && pr.conn.ws != nil {
+		pr.conn.ws.onPart = f
+	}
+}
 
 // part reports bytes of an incomplete packet.
 func (pr *PacketReader) part(n int) {

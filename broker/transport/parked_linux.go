@@ -77,6 +77,9 @@ func (c *Conn) readable(buf []byte) {
 		return
 	}
 	for range readsInARow {
+		if c.isHeavyToRead() {
+			break
+		}
 		n, err := c.readOnce(buf)
 		if rest := c.reader.offer(buf[:n]); len(rest) > 0 {
 			c.awakeFor(rest)

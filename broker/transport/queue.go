@@ -17,6 +17,8 @@ type chunk struct {
 	next *chunk
 	b    []byte
 	buf  []byte
+
+	mustDeflate bool // b is a whole packet that is still to be compressed; only in wsConn.framed
 }
 
 var (
@@ -33,7 +35,7 @@ func newChunk() *chunk {
 
 // free returns the chunk to its pool.
 func (c *chunk) free() {
-	c.next, c.b = nil, nil
+	c.next, c.b, c.mustDeflate = nil, nil, false
 	if c.buf == nil {
 		refChunks.Put(c)
 		return
@@ -57,13 +59,11 @@ type queue struct {
 
 // add appends b: by reference when it is shared and large, else as a copy.
 func (q *queue) add(b []byte, shared bool) {
-	q.n += len(b)
 	if shared && len(b) >= shareMin {
-		c := refChunks.Get().(*chunk)
-		c.b = b
-		q.link(c)
+		q.share(b)
 		return
 	}
+	q.n += len(b)
 	for len(b) > 0 {
 		if q.tail == nil || q.tail.room() == 0 {
 			q.link(newChunk())
@@ -73,6 +73,15 @@ func (q *queue) add(b []byte, shared bool) {
 		t.b = append(t.b, b[:k]...)
 		b = b[k:]
 	}
+}
+
+// share appends b by reference, and returns its chunk.
+func (q *queue) share(b []byte) *chunk {
+	c := refChunks.Get().(*chunk)
+	c.b = b
+	q.link(c)
+	q.n += len(b)
+	return c
 }
 
 func (q *queue) link(c *chunk) {

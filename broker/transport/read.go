@@ -50,23 +50,46 @@ func (c *Conn) setReading(isReading bool) {
 }
 
 // readOnce decodes the bytes that have arrived. It waits for them only on an anyStream. It can return MQTT bytes
-// together with an error, and neither of them after a WebSocket control frame.
+// together with an error, and neither of them after a WebSocket control frame or compressed bytes.
 func (c *Conn) readOnce(p []byte) (n int, err error) {
+	if _, deflates := c.Deflates(); deflates {
+		p = p[:min(len(p), storeSize)] // the size of an inflater's buffer
+	}
 	switch {
 	case c.readErr != nil:
-		return 0, c.readErr
-	case c.tls != nil:
-		n, err = c.readRecords(p)
+	case c.ws == nil:
+		n, err = c.readSocket(p)
+	case c.ws.inflater != nil:
+		n, err = c.readInflated(p)
 	default:
-		n, err = c.readStream(p)
-	}
-	if n > 0 && c.ws != nil {
-		n = c.unframe(p[:n])
+		n, err = c.readFrames(p)
 	}
 	if c.readErr != nil {
 		return n, c.readErr
 	}
 	return n, err
+}
+
+// readFrames reads the payload of WebSocket frames, up to the first compressed message.
+func (c *Conn) readFrames(p []byte) (int, error) {
+	size, err := c.readSocket(p)
+	if size == 0 {
+		return 0, err
+	}
+	n, used := c.unframe(p[:size])
+	if c.ws.frames.isCompressed {
+		c.ws.beginInflating(p[used:size])
+		return n, nil // the next read from the socket returns err again
+	}
+	return n, err
+}
+
+// readSocket reads the bytes below WebSocket.
+func (c *Conn) readSocket(p []byte) (int, error) {
+	if c.tls != nil {
+		return c.readRecords(p)
+	}
+	return c.readStream(p)
 }
 
 // readRecords reads from tls.Conn, which returns one record at a time.

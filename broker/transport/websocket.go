@@ -4,7 +4,6 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"net"
 	"net/http"
@@ -47,6 +46,7 @@ type WSConfig struct {
 	QueueLimit     int             // hard limit of the outgoing queue in bytes; default DefaultQueueLimit
 	MaxConnections int             // 0 = no limit
 	PerAddress     int             // connections per client address (IPv6: per /64); 0 = no limit
+	Compression    Compression     // the clients that may use permessage-deflate
 	Refusals       *limit.Refusals // counts the clients that a limit refuses; nil = not counted
 	Events         *logs.Events    // nil = not recorded
 
@@ -207,7 +207,13 @@ func (h *WebSocketHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if release == nil {
 		return
 	}
-	up, err := h.upgrader.Upgrade(w, r, nil) // writes the response on failure
+	var header http.Header
+	extension := h.cfg.Compression.agree(r)
+	if extension != "" {
+		// gorilla refuses this header only in its canonical spelling, because its own Conn would not implement it.
+		header = http.Header{"Sec-WebSocket-Extensions": {extension}}
+	}
+	up, err := h.upgrader.Upgrade(w, r, header) // writes the response on failure
 	if err != nil {
 		h.refusedOther.Add(1)
 		release()
@@ -222,7 +228,7 @@ func (h *WebSocketHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	c.client = key
-	c.ws.framing = framingOf(r.URL.Query())
+	c.ws.framing, c.ws.frames.mayBeCompressed = framingOf(r.URL.Query()), extension != ""
 	h.accepted.Add(1)
 	h.active.Add(1)
 	// The goroutine of net/http ends here. This frees the request, the response and their buffers.
@@ -349,63 +355,6 @@ func (h *WebSocketHandler) adopt(nc net.Conn, addr netip.AddrPort) (*Conn, error
 		sock.attach(c)
 	}
 	return c, nil
-}
-
-// wsConn is the WebSocket state of a Conn.
-type wsConn struct {
-	frames frameReader
-	peer   int    // code of the client's close frame
-	pong   []byte // answer to the last ping; owned by the reader
-
-	framing    framing // of outgoing messages
-	closeFrame []byte  // set under Conn.mu before the state is closing
-
-	hasRead    atomic.Bool // bytes arrived since the last ping
-	reading    atomic.Bool // a goroutine is in Read, so a pong would be seen
-	unanswered int         // pings since the client last sent bytes; owned by the pinger
-	slot       int         // slot in the pinger
-}
-
-// unframe removes the frames from p in place and returns how many MQTT bytes are left.
-func (c *Conn) unframe(p []byte) int {
-	ws := c.ws
-	if !ws.hasRead.Load() {
-		ws.hasRead.Store(true)
-	}
-	n, err := ws.frames.feed(p, ws)
-	if ws.pong != nil {
-		c.control(ws.pong)
-		ws.pong = nil
-	}
-	if err == nil {
-		return n
-	}
-	var broken *frameError
-	switch {
-	case errors.Is(err, errPeerClosed):
-		c.readErr = io.EOF
-		c.CloseWithStatus(closeGrace, ws.peer, "")
-	case errors.As(err, &broken):
-		c.readErr = err
-		c.CloseWithStatus(closeGrace, broken.code, broken.reason)
-	}
-	return n
-}
-
-// onControl stores the answer to a ping. Of several pings in one read only the last is answered, as RFC 6455 allows.
-func (ws *wsConn) onControl(op byte, payload []byte) error {
-	switch op {
-	case opPing:
-		ws.pong = append(appendFrameHeader(make([]byte, 0, 2+len(payload)), opPong, len(payload)), payload...)
-	case opClose:
-		code, ok := closeStatus(payload)
-		if !ok {
-			return protocolError("bad close frame")
-		}
-		ws.peer = code
-		return errPeerClosed
-	}
-	return nil
 }
 
 var _ http.Handler = (*WebSocketHandler)(nil)
