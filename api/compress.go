@@ -5,34 +5,22 @@ import (
 	"compress/gzip"
 	"net/http"
 	"runtime"
-	"slices"
 	"sync"
 
 	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/madang-chat/madang/chat/rpc"
 )
 
 // leastCompressed is the size from which a response is compressed. A smaller one fits in one packet anyway.
 const leastCompressed = 1 << 10
-
-// compressedCalls are the calls whose responses can be long and have no token or secret. The length of a compressed
-// response can reveal a secret in it (BREACH), so a call is compressed only after it was added here.
-// TestSecretsAreNotCompressed of package app checks the fields of their results.
-var compressedCalls = []string{
-	"blocks.list", "broadcast.list", "clients", "cluster.series", "cluster.status", "contacts.list", "events",
-	"files.list", "history", "home", "inbox", "invitations.list", "members", "mod.audit", "mod.bans", "mod.mutes",
-	"occupancy", "presence.list", "presence.room", "profiles", "reactions", "reports.list", "room.get",
-	"room.invitations", "rooms.list", "search", "stream.get", "sync", "threads.list", "user.events", "user.search",
-}
-
-// CompressedCalls returns the names of the calls whose long responses are compressed.
-func CompressedCalls() []string { return slices.Clone(compressedCalls) }
 
 // compressedRoutes returns the routes whose JSON is compressed, by the pattern of the mux.
 func compressedRoutes(doc *huma.OpenAPI) map[string]bool {
 	all := map[string]bool{"GET " + OpenAPIPath: true, "GET " + AsyncAPIPath: true}
 	for path, item := range doc.Paths {
 		for _, op := range operations(item) {
-			all[op.Method+" "+Base+path] = slices.Contains(compressedCalls, op.OperationID)
+			all[op.Method+" "+Base+path] = rpc.MayCompress(op.OperationID)
 		}
 	}
 	return all

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/broker/delivery"
+	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/chat/calls"
 	"github.com/madang-chat/madang/chat/publish"
 	"github.com/madang-chat/madang/chat/rpc"
@@ -45,10 +46,12 @@ func (c *client) call(ack *delivery.Answer, in *publish.Call, qos byte, correlat
 		if mayEndCaller(in.Method) {
 			defer c.trackEndingCall()()
 		}
-		answer := c.serveCall(ctx, in)
-		c.replyTo(responseTopic, answer, correlation)
-		if !c.Reply(answer, qos, correlation) {
-			c.replyTooLarge(len(answer), in, qos, correlation)
+		answer := frame.Publish{
+			Payload: c.serveCall(ctx, in), QoS: qos, Correlation: correlation, MayCompress: rpc.MayCompress(in.Method),
+		}
+		c.replyTo(responseTopic, answer.Payload, correlation)
+		if !c.Reply(answer) {
+			c.replyTooLarge(in, answer)
 		}
 	})
 	return nil
@@ -67,12 +70,14 @@ func (c *client) serveCall(ctx context.Context, in *publish.Call) []byte {
 
 // replyTooLarge answers a call whose answer is above the client's Maximum Packet Size. If the detail does not fit
 // either, the code and its title must do.
-func (c *client) replyTooLarge(size int, in *publish.Call, qos byte, correlation []byte) {
+func (c *client) replyTooLarge(in *publish.Call, answer frame.Publish) {
 	req, _ := rpc.ParseRequest(in.Payload)
 	bad := problem.New(problem.TooLarge, "The answer has %d bytes, but this client takes packets of at most %d (Maximum Packet Size). "+
-		"Ask for less with limit, or call over HTTP.", size, c.MaxPacket)
-	if !c.Reply(rpc.AppendReply(nil, req.ID, nil, bad), qos, correlation) {
-		c.Reply(rpc.AppendReply(nil, req.ID, nil, problem.New(problem.TooLarge, "")), qos, correlation)
+		"Ask for less with limit, or call over HTTP.", len(answer.Payload), c.MaxPacket)
+	answer.Payload = rpc.AppendReply(nil, req.ID, nil, bad)
+	if !c.Reply(answer) {
+		answer.Payload = rpc.AppendReply(nil, req.ID, nil, problem.New(problem.TooLarge, ""))
+		c.Reply(answer)
 	}
 }
 

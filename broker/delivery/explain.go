@@ -38,20 +38,20 @@ func (w *worker) explain(c *Subscriber, a *Answer) {
 		if a.result.Duplicate {
 			b = append(b, `,"duplicate":true`...)
 		}
-		w.sendMe(c, topic.MeAck, append(b, '}'), 0, nil)
+		w.sendMe(c, topic.MeAck, append(b, '}'))
 	}
 }
 
 // sendError sends an event on me/error if the client subscribed to it. If the event is too large for the client, the
 // title of its code replaces the sentence about this case.
 func (w *worker) sendError(c *Subscriber, e problem.Event) {
-	if c.wants(topic.MeError) == nil || w.sendMe(c, topic.MeError, e.Append(nil), 0, nil) != tooLarge {
+	if c.wants(topic.MeError) == nil || w.sendMe(c, topic.MeError, e.Append(nil)) != tooLarge {
 		return
 	}
 	short := *e.Problem
 	short.Detail = ""
 	e.Problem = &short
-	w.sendMe(c, topic.MeError, e.Append(nil), 0, nil)
+	w.sendMe(c, topic.MeError, e.Append(nil))
 }
 
 // sending is what became of a message on a topic under me.
@@ -64,14 +64,17 @@ const (
 )
 
 // sendMe sends a message on a topic under me, if the client subscribed to it.
-func (w *worker) sendMe(c *Subscriber, name string, payload []byte, qos byte, correlation []byte) sending {
+func (w *worker) sendMe(c *Subscriber, name string, payload []byte) sending {
+	return w.publishMe(c, name, frame.Publish{Payload: payload, MayCompress: name == topic.MeChanges})
+}
+
+// publishMe is sendMe for a packet with a QoS or properties. It sets the topic of p.
+func (w *worker) publishMe(c *Subscriber, name string, p frame.Publish) sending {
 	s := c.wants(name)
 	if s == nil {
 		return sent
 	}
-	p := frame.Publish{
-		Topic: topic.MeTopic(c.Session.NS, name), Payload: payload, QoS: min(qos, s.qos), Correlation: correlation, Text: true, IDs: s.ids,
-	}
+	p.Topic, p.QoS, p.Text, p.IDs = topic.MeTopic(c.Session.NS, name), min(p.QoS, s.qos), true, s.ids
 	f := w.encodeOnce(&p, c)
 	switch {
 	case !c.fits(&f):
@@ -104,7 +107,7 @@ func (w *worker) sendSync(cur *cursor, from, to uint64, gap, live bool) {
 	b = strconv.AppendBool(b, gap)
 	b = strconv.AppendUint(append(b, `,"first":`...), first, 10)
 	b = strconv.AppendBool(append(b, `,"live":`...), live)
-	w.sendMe(cur.client, topic.MeSync, append(b, '}'), 0, nil)
+	w.sendMe(cur.client, topic.MeSync, append(b, '}'))
 	cur.change().expired, cur.change().collapsed = 0, 0
 	if gap {
 		w.noteGap(cur, from)

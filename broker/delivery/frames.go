@@ -27,6 +27,9 @@ type frameCache struct {
 
 // frame returns the encoding of e for a protocol version and QoS, without subscription ids.
 func (w *worker) frame(k storage.RoomKey, e *storage.Entry, version, qos byte) *frame.Frame {
+	if e.Expiry > 0 && version == frame.V5 { // the frame contains the remaining time
+		return new(w.encode(nil, k, e, version, qos, false, nil))
+	}
 	c := &w.frames
 	if c.bytes > cmp.Or(w.frameLimit, frameBytes) {
 		*c = frameCache{}
@@ -51,7 +54,7 @@ func (w *worker) frame(k storage.RoomKey, e *storage.Entry, version, qos byte) *
 func (p *Pool) EmptyCaches() {
 	for _, w := range p.workers {
 		w.post(func() {
-			w.frames, w.scratch, w.payload = frameCache{}, nil, nil
+			w.frames, w.scratch, w.payload, w.compressor = frameCache{}, nil, nil, transport.Compressor{}
 			w.plain.FreeBuffer()
 		})
 	}
@@ -131,15 +134,23 @@ type sharedFrames struct {
 	held    transport.Held // the copy that all clients at QoS 0 share
 	bytes   []byte         // empty: these entries are sent frame by frame
 	pids    []int          // offsets of the packet ids
+	starts  []frameStart   // one for each frame
 	longest int            // size of the longest frame
-	count   int            // number of frames
 	payload int            // bytes of their payloads
+}
+
+// frameStart counts the bytes of sharedFrames that precede a frame.
+type frameStart struct{ bytes, payload int }
+
+// suit reports whether the frames exist, and the client takes packets of their size.
+func (p *sharedFrames) suit(c *Subscriber) bool {
+	return len(p.bytes) > 0 && (c.MaxPacket == 0 || p.longest <= int(c.MaxPacket))
 }
 
 func (p *sharedKinds) reset() {
 	for i := range p {
 		k := &p[i]
-		k.made, k.bytes, k.pids, k.longest, k.count = false, k.bytes[:0], k.pids[:0], 0, 0
+		k.made, k.bytes, k.pids, k.starts, k.longest = false, k.bytes[:0], k.pids[:0], k.starts[:0], 0
 		k.held, k.payload = transport.Held{}, 0
 	}
 }
@@ -153,16 +164,16 @@ func (w *worker) framesFor(k storage.RoomKey, version, qos byte) *sharedFrames {
 	p.made = true
 	for _, e := range w.entries {
 		f := w.frame(k, e, version, qos)
-		if e.Expiry > 0 && version == frame.V5 || len(p.bytes)+len(f.Bytes) > maxSharedBytes {
-			p.bytes = p.bytes[:0] // the remaining expiry differs with each send; more than maxSharedBytes is sent frame by frame
+		if len(p.bytes)+len(f.Bytes) > maxSharedBytes {
+			p.bytes = p.bytes[:0]
 			return p
 		}
 		if f.PacketID > 0 {
 			p.pids = append(p.pids, len(p.bytes)+f.PacketID)
 		}
+		p.starts = append(p.starts, frameStart{len(p.bytes), p.payload})
 		p.bytes = append(p.bytes, f.Bytes...)
 		p.longest = max(p.longest, len(f.Bytes))
-		p.count++
 		p.payload += f.Payload
 	}
 	return p
@@ -181,12 +192,12 @@ func (w *worker) sendShared(cur *cursor) bool {
 		return false
 	}
 	p := w.framesFor(cur.room.key, c.Version, cur.qos)
-	if len(p.bytes) == 0 || c.MaxPacket > 0 && p.longest > int(c.MaxPacket) {
+	if !p.suit(c) {
 		return false
 	}
 	if cur.qos > 0 {
-		if c.fitWindow(); c.window.free() < p.count {
-			if c.takeAcks(); c.window.free() < p.count {
+		if c.fitWindow(); c.window.free() < len(p.starts) {
+			if c.takeAcks(); c.window.free() < len(p.starts) {
 				return false
 			}
 		}
@@ -195,7 +206,7 @@ func (w *worker) sendShared(cur *cursor) bool {
 		}
 	}
 	c.traceSent(p.bytes)
-	w.countSent(c, p.count, len(p.bytes), p.payload)
+	w.countSent(c, len(p.starts), len(p.bytes), p.payload)
 	if !w.addShared(c, p, cur.qos > 0) {
 		if done, _ := c.Conn.Send(p.bytes); !done { // the reader cleans up a connection that has ended
 			w.account(c)

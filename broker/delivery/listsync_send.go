@@ -130,7 +130,7 @@ func (w *worker) sendUpdate(s *listSync, rows []syncRow) {
 		s.setListed(u.rooms[i], row.Listed)
 		w.awaitBanEnd(s.client, s.key(u.rooms[i]), row.BanEnd)
 		if s.isByRow {
-			w.sendMe(s.client, topic.MeRooms, row.JSON, 0, nil)
+			w.sendMe(s.client, topic.MeRooms, row.JSON)
 		} else if row.expiry != 0 {
 			w.endWatchesAt(s.key(u.rooms[i]), row.expiry)
 		}
@@ -142,9 +142,9 @@ func (w *worker) sendUpdate(s *listSync, rows []syncRow) {
 		return
 	}
 	w.payload = s.appendPacket(w.payload[:0], rows)
-	if w.sendMe(s.client, topic.MeChanges, w.payload, 0, nil) == tooLarge {
+	if w.sendMe(s.client, topic.MeChanges, w.payload) == tooLarge {
 		s.hasLeftOut = true
-		w.sendMe(s.client, topic.MeChanges, s.appendPacket(nil, nil), 0, nil)
+		w.sendMe(s.client, topic.MeChanges, s.appendPacket(nil, nil))
 	}
 	if u.isReset = false; s.hasLeftOut {
 		s.token = calls.SyncToken{}

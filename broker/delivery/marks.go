@@ -91,7 +91,7 @@ func (w *worker) sendMark(m *storage.MarkChange, count *counted) bool {
 		w.payload = calls.ReadMark{Room: m.Room.Room, Seq: m.Mark.Read, Delivered: m.Mark.Delivered, Unread: count.unread}.AppendJSON(w.payload[:0])
 		for c := range w.markReaders.of(presence.User{NS: m.Room.NS, User: m.User}) {
 			if c.readsMark(m) {
-				w.sendMe(c, topic.MeRead, w.payload, 0, nil)
+				w.sendMe(c, topic.MeRead, w.payload)
 			}
 		}
 	}

@@ -28,5 +28,5 @@ func (w *worker) sendNodeState(c *Subscriber) {
 		return
 	}
 	c.knowsBehind = isBehind
-	w.sendMe(c, topic.MeNode, fmt.Appendf(nil, `{"behind":%t}`, isBehind), 0, nil)
+	w.sendMe(c, topic.MeNode, fmt.Appendf(nil, `{"behind":%t}`, isBehind))
 }

@@ -30,6 +30,8 @@ type room struct {
 	rest       *rest         // nil unless the room was large in its last lap
 	sweeping   bool
 
+	streams map[streamKind]*stream // nil in a small room
+
 	awake  bool
 	used   bool // since the last look of sleepIfQuiet
 	drowsy bool // sleepIfQuiet is to look at it

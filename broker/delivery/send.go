@@ -79,12 +79,17 @@ func (w *worker) send(c *Subscriber, f *frame.Frame, cur *cursor, seq uint64) {
 		w.explainSize(c, f)
 		return
 	}
-	if f.PacketID == 0 {
-		c.Queue(f.Bytes, len(f.Bytes) > maxCopiedBytes)
-	} else {
+	packet, shared := f.Bytes, len(f.Bytes) > maxCopiedBytes
+	if f.PacketID > 0 {
 		w.scratch = append(w.scratch[:0], f.Bytes...)
 		binary.BigEndian.PutUint16(w.scratch[f.PacketID:], w.packetID(c, cur, seq))
-		c.Queue(w.scratch, false)
+		packet, shared = w.scratch, false
+	}
+	if f.MayCompress {
+		c.traceSent(packet)
+		c.Conn.QueueCompressed(packet, shared)
+	} else {
+		c.Queue(packet, shared)
 	}
 	w.countSent(c, 1, len(f.Bytes), f.Payload)
 	w.touch(c)

@@ -64,7 +64,7 @@ func (w *worker) userSettingsChanged(changes []storage.SettingsChange) {
 			if payload == nil {
 				payload = w.logEncodingError(accounts.SettingsChangePayload(x))
 			}
-			w.sendMe(c, topic.MeSettings, payload, 0, nil)
+			w.sendMe(c, topic.MeSettings, payload)
 		}
 	}
 }

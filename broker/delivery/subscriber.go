@@ -319,7 +319,7 @@ func (c *Subscriber) Notify(e problem.Event) {
 
 // Reply sends an answer at the QoS of its call. At QoS 1 it waits for a free slot in the window as long as the
 // connection lasts. It returns false, and sends nothing, when the answer is above the client's Maximum Packet Size.
-func (c *Subscriber) Reply(answer []byte, qos byte, correlation []byte) (fits bool) {
+func (c *Subscriber) Reply(answer frame.Publish) (fits bool) {
 	for {
 		outcome := make(chan sending, 1)
 		c.w.post(func() {
@@ -328,7 +328,7 @@ func (c *Subscriber) Reply(answer []byte, qos byte, correlation []byte) (fits bo
 				return
 			}
 			c.w.answer(c) // the PUBACK of the call goes first, since the connection may end after the reply
-			outcome <- c.w.sendMe(c, topic.MeReply, answer, qos, correlation)
+			outcome <- c.w.publishMe(c, topic.MeReply, answer)
 		})
 		if o := <-outcome; o != windowFull {
 			return o == sent
@@ -345,7 +345,7 @@ func (c *Subscriber) Reply(answer []byte, qos byte, correlation []byte) (fits bo
 // or its socket is full. It waits for the worker.
 func (c *Subscriber) SendSignal(payload []byte) (done bool) {
 	c.w.call(func() {
-		done = !c.detached && c.wants(topic.MeSignal) != nil && c.w.hasRoom(c) && c.w.sendMe(c, topic.MeSignal, payload, 0, nil) == sent
+		done = !c.detached && c.wants(topic.MeSignal) != nil && c.w.hasRoom(c) && c.w.sendMe(c, topic.MeSignal, payload) == sent
 	})
 	return done
 }

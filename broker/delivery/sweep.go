@@ -3,7 +3,6 @@ package delivery
 import (
 	"math"
 
-	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/internal/trace"
 	"github.com/madang-chat/madang/storage"
 )
@@ -31,12 +30,14 @@ func (w *worker) beginLap(r *room) bool {
 	if w.keepResting(r) {
 		return false
 	}
+	r.trimStreams()
 	head := w.checkedHead(r)
 	r.sweeping = head > r.lapHead
 	r.sweepSince, r.grownAt = r.grownAt, 0
 	if r.sweeping {
 		r.first, r.lapHead, r.nextCursor = r.lapHead+1, head, 0
 		w.prepareRest(r)
+		r.chooseStreams()
 		if due := w.mayRepeatHead(r); r.lastHead != nil {
 			r.lastHead.inSweep = due
 		}
@@ -83,6 +84,9 @@ func (w *worker) deliverSlice(r *room) {
 	}
 	whole := first <= head && uint64(len(w.entries)) == head-first+1
 	w.shared.reset()
+	if whole {
+		w.extendStreams(r)
+	}
 	for ; r.nextCursor < end; r.nextCursor++ {
 		cur := r.cursors[r.nextCursor]
 		if cur.noAccess {
@@ -96,9 +100,11 @@ func (w *worker) deliverSlice(r *room) {
 		if !cur.behind {
 			w.skipHidden(cur)
 		}
-		withHead, next, bytes := cur.sweepsHead(), cur.next, w.sent.bytes
+		withHead, next, bytes, stream := cur.sweepsHead(), cur.next, w.sent.bytes, r.countReader(cur)
 		switch {
 		case cur.behind: // serve delivers to it, in its client's turn
+		case whole && stream != nil && w.sendStream(cur, stream):
+			cur.next = head + 1
 		case whole && cur.next == first && !withHead && !cur.client.hasRowsReady() && !cur.needsStubs(w.entries) && w.sendShared(cur):
 			cur.next = head + 1
 		case !w.advance(cur, w.entries, head, math.MaxInt):
@@ -167,7 +173,7 @@ func (w *worker) deliver(cur *cursor, e *storage.Entry) {
 	dup := qos > 0 && cur.mayRepeat() && (e.Pos <= c.sentPos || e.TS <= c.sentUntil)
 	if seen := w.entryFor(cur, e); seen != e {
 		e = seen // the shared frame has the content
-	} else if len(ids) == 0 && !dup && (e.Expiry == 0 || c.Version != frame.V5) {
+	} else if len(ids) == 0 && !dup {
 		w.sendEntry(cur, w.frame(cur.room.key, e, c.Version, qos), e, false, nil)
 		return
 	}

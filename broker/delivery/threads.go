@@ -54,7 +54,7 @@ func (w *worker) sendThreadMarks(payloads map[storage.ThreadMarkChange][]byte) {
 	for m, payload := range payloads {
 		for c := range w.markReaders.of(presence.User{NS: m.Room.NS, User: m.User}) {
 			if payload != nil && !c.detached {
-				w.sendMe(c, topic.MeThreads, payload, 0, nil)
+				w.sendMe(c, topic.MeThreads, payload)
 			}
 		}
 	}

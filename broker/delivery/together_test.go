@@ -120,7 +120,7 @@ func TestCloseSendsGatheredBytes(t *testing.T) {
 	r.subscribe(t, c, conn, "chat/me/read", 0)
 	r.w.call(func() {
 		defer r.w.gather()()
-		r.w.sendMe(c, topic.MeRead, []byte("{}"), 0, nil)
+		r.w.sendMe(c, topic.MeRead, []byte("{}"))
 		c.Close()
 	})
 	expectTopics(t, conn, "chat/me/read")

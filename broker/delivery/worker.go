@@ -9,6 +9,7 @@ import (
 
 	"github.com/madang-chat/madang/broker/plain"
 	"github.com/madang-chat/madang/broker/presence"
+	"github.com/madang-chat/madang/broker/transport"
 	"github.com/madang-chat/madang/internal/small"
 	"github.com/madang-chat/madang/internal/trace"
 	"github.com/madang-chat/madang/internal/wakeup"
@@ -72,6 +73,7 @@ type worker struct {
 	frames      frameCache
 	frameLimit  int // bytes; 0 means frameBytes
 	shared      sharedKinds
+	compressor  transport.Compressor
 	batch       sendBatch
 
 	waiting   []*Subscriber // clients to serve, longest wait first

@@ -54,6 +54,8 @@ type Frame struct {
 	Bytes    []byte
 	PacketID int // offset of the packet id, 0 = QoS 0
 	Payload  int // its size
+
+	MayCompress bool // see Publish
 }
 
 // Topic returns the topic of the PUBLISH.
@@ -78,6 +80,7 @@ type Publish struct {
 	Text        bool   // Payload is UTF-8
 	Alias       uint16 // 0 = none
 	User        []byte // further properties, encoded
+	MayCompress bool   // Payload contains no secret, which the compressed length could reveal
 }
 
 func appendVarint(b []byte, n int) []byte {
@@ -136,7 +139,7 @@ func (p *Publish) Encode(dst []byte, version byte) Frame {
 	if version == V5 {
 		dst = p.appendProperties(appendVarint(dst, props))
 	}
-	return Frame{Bytes: append(dst, p.Payload...), PacketID: pid, Payload: len(p.Payload)}
+	return Frame{Bytes: append(dst, p.Payload...), PacketID: pid, Payload: len(p.Payload), MayCompress: p.MayCompress}
 }
 
 func (p *Publish) propertyBytes() int {

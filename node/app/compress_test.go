@@ -80,7 +80,7 @@ func TestSecretsAreNotCompressed(t *testing.T) {
 				t.Errorf("the test finds no secret in the result of %s", name)
 			}
 		}
-		for _, name := range api.CompressedCalls() {
+		for _, name := range rpc.CompressedCalls() {
 			if found, exists := secrets[name]; !exists || len(found) > 0 {
 				t.Errorf("the call %s does not exist, or its result has %q; remove it from compressedCalls", name, found)
 			}

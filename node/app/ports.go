@@ -116,7 +116,7 @@ func (a *App) openWeb(o *Options) error {
 		Origins: c.Listeners.Web.Origins, NodeOrigins: a.otherOrigins, TrustedProxies: trusted, ReadLimit: readLimit(c),
 		QueueLimit: queueLimit(c), PerAddress: c.Limits.ConnectionsPerAddress, // behind a proxy, only it knows the client
 		Events: a.events, Refuse: api.Refuse, Refusals: a.refusals, Busy: a.broker.Busy, Admission: a.broker.Admission(),
-		Traffic: lc.Traffic,
+		Traffic: lc.Traffic, Compression: transport.Compression(c.Listeners.Web.Compression),
 	}, a.broker.Serve, log)
 	h, err := api.New(api.Config{
 		Calls: a.calls, Table: a.table, Ready: a, Rules: a.rules, Live: a.broker, Plain: a.broker, Version: a.version, Logger: a.log, Quotas: a.quotas.users, Addresses: a.quotas.addresses,

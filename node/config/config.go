@@ -106,6 +106,8 @@ type Web struct {
 	Listener
 	Origins []string // allowed origins besides the same origin: https://a.example, https://*.a.example, localhost, *
 	Pages   bool     // serve the chat page
+
+	Compression string // the WebSocket clients that may use permessage-deflate: auto, all or off
 }
 
 // Ops configures the listener for health, metrics and profiles.

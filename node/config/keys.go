@@ -115,6 +115,11 @@ var table = func() []*Key {
 			"`https://*.example.com` = all its subdomains with that scheme and port, `localhost` = any port of " +
 			"this machine, `*` = every origin.",
 	}, &Key{
+		Name: "listeners.web.compression", Default: "auto", OneOf: []string{"auto", "all", "off"},
+		field: func(c *Config) any { return &c.Listeners.Web.Compression },
+		Doc: "WebSocket clients that may use permessage-deflate. `auto` = all except Safari and Apple's apps, " +
+			"whose WebSocket has failed with this extension in several releases.",
+	}, &Key{
 		Name: "listeners.web.pages", Default: "false", Dev: new("true"), field: func(c *Config) any { return &c.Listeners.Web.Pages },
 		Doc: "Serve the chat page (/chat/), the console (/console/), " +
 			"the widget and inbox of support desks (/support/), and the client library for browsers (/lib/).",
