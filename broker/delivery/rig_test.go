@@ -174,6 +174,11 @@ func (r *rig) connect(tb testing.TB, version byte, user string, sess *storage.Se
 		tb.Fatal(err)
 	}
 	tb.Cleanup(func() { _ = conn.Close() })
+	return r.attach(tb, version, user, sess), conn
+}
+
+// attach attaches a subscriber for the next connection that the rig accepts.
+func (r *rig) attach(tb testing.TB, version byte, user string, sess *storage.Session) *Subscriber {
 	c := &Subscriber{
 		Conn: <-r.conns, Version: version, ProblemInfo: true, ReceiveMaximum: packetIDs, Stored: sess != nil,
 		Session: storage.SessionID{NS: "chat", User: user, Client: user},
@@ -184,7 +189,7 @@ func (r *rig) connect(tb testing.TB, version byte, user string, sess *storage.Se
 	r.pool.Init(c)
 	c.Conn.SetOnWritable(c.Wake)
 	c.Attach(sess, 0, nil)
-	return c, conn
+	return c
 }
 
 // subscribe begins a subscription and reads its SUBACK.

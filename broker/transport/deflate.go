@@ -87,7 +87,12 @@ func (s *Stream) Frames(blocks []Block) Frames {
 }
 
 // frameDeflated returns the frames for consecutive messages, and joins the messages as far as f allows.
-func (f Framing) frameDeflated(messages []deflated) (frames []byte) {
+func (f Framing) frameDeflated(messages []deflated) []byte {
+	most := 0
+	for _, m := range messages {
+		most += headroom + len(m.bytes)
+	}
+	frames := make([]byte, 0, most)
 	for len(messages) > 0 {
 		n, size, length := 0, 0, 0
 		for ; n < len(messages) && (n == 0 || size+messages[n].size <= int(f.limit)); n++ {
@@ -122,8 +127,8 @@ func (z *deflater) deflate(f Framing, packets []byte) (messages []deflated) {
 		size := f.messageSize(&queue{head: &chunk{b: packets}, n: len(packets)})
 		_, _ = z.writer.Write(packets[:size]) // a buffer does not fail
 		_ = z.writer.Flush()
-		messages, packets = append(messages, deflated{z.out.Bytes(), size}), packets[size:]
-		z.out = bytes.Buffer{}
+		messages, packets = append(messages, deflated{bytes.Clone(z.out.Bytes()), size}), packets[size:]
+		z.out.Reset()
 	}
 	return messages
 }

@@ -6,16 +6,13 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net"
-	"net/http"
 	"sync"
 	"testing"
 	"time"
 
-	"github.com/gorilla/websocket"
 	"github.com/mochi-mqtt/server/v2/packets"
 
 	"github.com/madang-chat/madang/internal/test/sim"
@@ -30,7 +27,7 @@ const (
 // Flavour is a combination of protocol version and transport. The broker must behave the same for all of them.
 type Flavour struct {
 	Version byte
-	Web     bool // WebSocket instead of TCP
+	Web     bool // WebSocket instead of TCP; with MQTT 5 it offers compression
 }
 
 // String returns the name of the flavour for test output.
@@ -178,50 +175,12 @@ func open(at Addresses, o Options) (net.Conn, error) {
 		}
 		return conn, err
 	}
-	if !o.Web {
-		ctx, cancel := context.WithTimeout(context.Background(), o.Hears)
-		defer cancel()
-		return dial(ctx, "tcp", at.MQTT)
+	ctx, cancel := context.WithTimeout(context.Background(), o.Hears)
+	defer cancel()
+	if o.Web {
+		return DialWeb(ctx, "ws://"+at.Web+"/mqtt", dial, o.Version == V5)
 	}
-	d := websocket.Dialer{NetDialContext: dial, Subprotocols: []string{"mqtt"}, HandshakeTimeout: o.Hears}
-	ws, resp, err := d.Dial("ws://"+at.Web+"/mqtt", http.Header{})
-	if err != nil {
-		return nil, err
-	}
-	_ = resp.Body.Close()
-	return &webConn{Conn: ws.NetConn(), ws: ws}, nil
-}
-
-// webConn makes a byte stream from a WebSocket.
-type webConn struct {
-	net.Conn
-	ws   *websocket.Conn
-	rest []byte
-}
-
-// Read returns the payload of binary frames.
-func (c *webConn) Read(p []byte) (int, error) {
-	for len(c.rest) == 0 {
-		kind, b, err := c.ws.ReadMessage()
-		if err != nil {
-			if websocket.IsCloseError(err, websocket.CloseNormalClosure) {
-				return 0, io.EOF
-			}
-			return 0, err
-		}
-		if kind != websocket.BinaryMessage {
-			return 0, errors.New("the broker sent a text frame")
-		}
-		c.rest = b
-	}
-	n := copy(p, c.rest)
-	c.rest = c.rest[n:]
-	return n, nil
-}
-
-// Write sends p as one binary frame.
-func (c *webConn) Write(p []byte) (int, error) {
-	return len(p), c.ws.WriteMessage(websocket.BinaryMessage, p)
+	return dial(ctx, "tcp", at.MQTT)
 }
 
 // ConnectPacket returns the CONNECT that Dial sends.

@@ -1,0 +1,45 @@
+package mqtttest
+
+import (
+	"context"
+	"net"
+	"net/http"
+
+	"github.com/coder/websocket"
+)
+
+// DialWeb opens a WebSocket as a byte stream, in which each Write is one message. With deflate it offers
+// permessage-deflate, and then compresses all messages, as a browser does.
+func DialWeb(
+	ctx context.Context, url string, dial func(ctx context.Context, kind, address string) (net.Conn, error), deflate bool,
+) (net.Conn, error) {
+	c := new(webConn)
+	transport := &http.Transport{DialContext: func(ctx context.Context, kind, address string) (_ net.Conn, err error) {
+		c.Conn, err = dial(ctx, kind, address)
+		return c.Conn, err
+	}}
+	defer transport.CloseIdleConnections()
+	o := &websocket.DialOptions{Subprotocols: []string{"mqtt"}, HTTPClient: &http.Client{Transport: transport}}
+	if deflate {
+		o.CompressionMode, o.CompressionThreshold = websocket.CompressionContextTakeover, 1
+	}
+	ws, _, err := websocket.Dial(ctx, url, o) //nolint:bodyclose // the library closes it
+	if err != nil {
+		return nil, err
+	}
+	c.ws, c.stream = ws, websocket.NetConn(context.Background(), ws, websocket.MessageBinary)
+	return c, nil
+}
+
+// webConn reads and writes WebSocket messages. Its other methods are those of the socket below.
+type webConn struct {
+	net.Conn
+	ws     *websocket.Conn
+	stream net.Conn
+}
+
+func (c *webConn) Read(p []byte) (int, error)  { return c.stream.Read(p) }
+func (c *webConn) Write(p []byte) (int, error) { return c.stream.Write(p) }
+
+// Close closes the socket without a close frame.
+func (c *webConn) Close() error { return c.ws.CloseNow() }
