@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"encoding/json/jsontext"
+	jsonv2 "encoding/json/v2"
 	"errors"
 	"fmt"
 	"io"
@@ -28,11 +30,24 @@ func Decode(b []byte, into any) error {
 	return nil
 }
 
+// onePass decodes as encoding/json does, but checks the syntax and all keys while it decodes.
+var onePass = jsonv2.JoinOptions(json.DefaultOptionsV1(), json.ReportErrorsWithLegacySemantics(false),
+	jsonv2.RejectUnknownMembers(true), jsontext.AllowDuplicateNames(false))
+
 // StrictJSON decodes an object and refuses unknown or duplicate keys.
 func StrictJSON(b []byte, into any) error {
 	if !bytes.HasPrefix(bytes.TrimSpace(b), []byte("{")) {
 		return ErrNoObject
 	}
+	if jsonv2.Unmarshal(b, into, onePass) == nil {
+		return nil
+	}
+	return decodeInSteps(b, into)
+}
+
+// decodeInSteps is StrictJSON for input that one pass has refused. It names the fault, and accepts duplicate keys within
+// data that callers define themselves. It takes three times as long.
+func decodeInSteps(b []byte, into any) error {
 	d := json.NewDecoder(bytes.NewReader(bytes.TrimSpace(b)))
 	d.DisallowUnknownFields()
 	if err := d.Decode(into); err != nil {

@@ -1,7 +1,6 @@
 package transfer
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/json"
 	"errors"
@@ -9,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/tidwall/gjson"
 
 	"github.com/madang-chat/madang/chat/calls"
 	"github.com/madang-chat/madang/chat/rpc"
@@ -205,21 +206,14 @@ type field struct {
 	value json.RawMessage
 }
 
-// fieldsOf returns the members of a JSON object in order. It refuses duplicate members.
+// fieldsOf returns the members of an object in order. It refuses duplicate members. object must be valid JSON.
 func fieldsOf(object []byte) (out []field, err error) {
-	d := json.NewDecoder(bytes.NewReader(object))
-	if t, err := d.Token(); err != nil || t != json.Delim('{') {
+	members := gjson.ParseBytes(object)
+	if !members.IsObject() {
 		return nil, rpc.ErrNoObject
 	}
-	for d.More() {
-		t, err := d.Token()
-		if err != nil {
-			return nil, err
-		}
-		f := field{name: t.(string)} // JSON has only string keys
-		if err := d.Decode(&f.value); err != nil {
-			return nil, err
-		}
+	for key, value := range members.ForEach {
+		f := field{key.Str, json.RawMessage(value.Raw)}
 		for _, o := range out {
 			if o.name == f.name {
 				return nil, fmt.Errorf("%.40q occurs twice", f.name)
