@@ -342,7 +342,9 @@ func (p *Pool) SendUserPresence(news []presence.UserNews) {
 	}
 	changes := make([]userChange, len(news))
 	for i, n := range news {
-		known, err := p.cfg.Visibility.KnownBy(n.NS, n.User.User)
+		known, err := p.cfg.Visibility.KnownBy(n.NS, n.User.User, func(other string) bool {
+			return p.cfg.Presence.IsHere(presence.User{NS: n.NS, User: other})
+		})
 		if err != nil {
 			p.log.Error("read a user's contacts for presence", "user", n.User.NS+"/"+n.User.User, "err", err)
 		}

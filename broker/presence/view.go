@@ -130,6 +130,13 @@ func (t *Table) UserNow(k User) (devices int, active int64) {
 	return devices, active
 }
 
+// IsHere reports whether a user has a device on this node, or had one within the grace time.
+func (t *Table) IsHere(k User) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.users[k] != nil
+}
+
 // UsersOnline returns the number of users online over all nodes, as of the last Advance.
 func (t *Table) UsersOnline() int {
 	t.mu.Lock()

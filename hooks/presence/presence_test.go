@@ -98,6 +98,10 @@ func TestWhoSeesWhom(t *testing.T) {
 			t.Errorf("%s knows %v, %v", user, got, err)
 		}
 	}
+	connected := func(other string) bool { return other != "bob" }
+	if got, err := c.KnownBy("chat", "ann", connected); err != nil || !slices.Equal(got, []string{"ann", "fay", "hal"}) {
+		t.Errorf("while bob is away, ann's presence goes to %v, %v", got, err)
+	}
 	log.Apply(&command.Leave{Room: storage.RoomKey{NS: "chat", Room: "p"}, By: command.Actor{User: "cat"}})
 	if got, err := c.SeesUser(auth.Identity{Namespace: "chat", User: "cat"}, "ann"); err != nil || got {
 		t.Errorf("one who left sees ann: %v, %v", got, err)
