@@ -16,7 +16,8 @@ const (
 	pageBytes    = 256 << 10
 	turnEntries  = 32   // entries of one cursor before the next gets its turn
 	servedTurns  = 4    // turns of one client before the next is served
-	frontCursors = 32   // cursors of one $all/ reader that catch up at a time; each can hold a page
+	frontCursors = 256  // cursors of one client that catch up at a time; each can hold a page
+	allRoomsCost = 8    // a cursor of $all/ counts as this many, because such a reader is often behind in all rooms
 	turnCursors  = 1024 // cursors that become live in one turn
 	maxJSONBytes = math.MaxInt32
 )
@@ -64,8 +65,8 @@ func (w *worker) serve(c *Subscriber) {
 	w.touch(c)
 }
 
-// catchUpFront gives a turn to the cursors on a client's list. It stops after frontCursors cursors of $all/, so that
-// neither the time of a turn nor the pages in memory grow with the rooms of the namespace.
+// catchUpFront gives a turn to the cursors on a client's list. It stops after frontCursors, so that neither the time of
+// a turn nor the pages in memory grow with the client's rooms.
 func (w *worker) catchUpFront(c *Subscriber) (progress bool) {
 	for i, front, live := 0, 0, 0; i < len(c.behind) && front < frontCursors; {
 		cur := c.behind[i]
@@ -80,7 +81,11 @@ func (w *worker) catchUpFront(c *Subscriber) (progress bool) {
 			continue
 		}
 		i++
-		if cur.readsAll && !cur.noAccess && !cur.beforeSuback {
+		switch {
+		case cur.noAccess || cur.beforeSuback:
+		case cur.readsAll:
+			front += allRoomsCost
+		default:
 			front++
 		}
 	}

@@ -13,14 +13,19 @@ import (
 
 // A client that acknowledges nothing must not hold a page for each room in which it is behind.
 func TestOnlyTheFrontHoldsPages(t *testing.T) {
+	t.Run("all rooms", func(t *testing.T) { testFront(t, "auditor", "$all/#", frontCursors/allRoomsCost) })
+	t.Run("joined rooms", func(t *testing.T) { testFront(t, "olga", "chat/rooms/+/msg/#", frontCursors) })
+}
+
+func testFront(t *testing.T, user, filter string, front int) {
 	const rooms = 1500                                               // more than the window of the rig
 	r := openRig(t, storage.Options{FS: vfs.NewMem(), TailBytes: 1}) // Pages come from the disk.
 	all := r.joinRooms(t, rooms)
-	sess := &storage.Session{Pos: r.store.Pos(), Filters: []command.Subscription{{Filter: "$all/#", QoS: 1}}}
+	sess := &storage.Session{Pos: r.store.Pos(), Filters: []command.Subscription{{Filter: filter, QoS: 1}}}
 	for _, k := range all {
 		r.sayIn(t, k)
 	}
-	c, _ := r.connect(t, mqtttest.V311, "auditor", sess)
+	c, _ := r.connect(t, mqtttest.V311, user, sess)
 	behind, pages := 0, 0
 	sim.Eventually(t, "the client can take no more", func() (isStuck bool) {
 		r.w.call(func() {
@@ -34,7 +39,7 @@ func TestOnlyTheFrontHoldsPages(t *testing.T) {
 		})
 		return isStuck
 	})
-	if behind <= frontCursors || pages > frontCursors {
+	if behind <= front || pages > front {
 		t.Errorf("%d of %d cursors that are behind hold a page", pages, behind)
 	}
 }
