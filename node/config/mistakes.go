@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"unicode"
 	"unicode/utf8"
 )
@@ -22,7 +23,7 @@ type lineMistake struct {
 
 // lineMistakes is ordered from the certain to the likely. In a pattern, KEY stands for a level of any key, and VALUE for
 // all that precedes a value.
-var lineMistakes = func() (all []lineMistake) {
+var lineMistakes = sync.OnceValue(func() (all []lineMistake) {
 	words := []string{webhooksKey, "providers", supportKey}
 	for _, k := range slices.Concat(table, webhookTable, providerTable, deskTable) {
 		words = append(words, strings.Split(k.Name, ".")...)
@@ -60,7 +61,7 @@ var lineMistakes = func() (all []lineMistake) {
 		all = append(all, lineMistake{regexp.MustCompile(expand.Replace(m.pattern)), m.advice, m.misread})
 	}
 	return all
-}()
+})
 
 var comment = regexp.MustCompile(`^([^"']*?)\s#.*|\s#[^"']*$|^#.*`)
 
@@ -79,7 +80,7 @@ func mistakeIn(line string) (advice string, misread bool) {
 		return "the line has a control character; remove it, and save the file as UTF-8", false
 	}
 	line = withoutComment(line)
-	for _, m := range lineMistakes {
+	for _, m := range lineMistakes() {
 		if at := m.pattern.FindStringSubmatchIndex(line); at != nil {
 			return string(m.pattern.ExpandString(nil, m.advice, line, at)), m.misread
 		}
