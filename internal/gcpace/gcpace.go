@@ -6,12 +6,17 @@
 // A lower GOGC would do the same, but stalls the node. At a low rate of allocation, Go starts a collection as late as
 // 4 MB before its goal. If a burst then reaches the goal, each goroutine that allocates must help until the collection
 // ends, for a tenth of a second or more. A collection that this package starts is far from the goal.
+//
+// While a crowd arrives, the node allocates too fast for that, and reaches its peak of memory. A lower GOGC does no
+// such harm then, because Go starts its collections early at a high rate.
 package gcpace
 
 import (
 	"context"
+	"math"
 	"os"
 	"runtime"
+	"runtime/debug"
 	"runtime/metrics"
 	"time"
 
@@ -19,7 +24,9 @@ import (
 )
 
 const (
-	defaultPercent = 100 // GOGC
+	defaultPercent = 100      // GOGC
+	busyPercent    = 60       // GOGC of a large heap while no early collections keep its garbage lower
+	largeHeap      = 64 << 20 // live bytes
 
 	scanRate   = 25 << 20 // bytes a second that collections should scan at most; about a twentieth of a core
 	minSeconds = 2        // between two collections
@@ -42,6 +49,15 @@ func Run(ctx context.Context, strain func() uint64) {
 	before := 0.0
 	var seenStrain uint64
 	var pausedUntil time.Time
+	percent := defaultPercent // as this function has left it
+	isOurs := func() bool { return read("/gc/gogc:percent") == float64(percent) }
+	setPercent := func(to int) {
+		if to != percent && isOurs() {
+			debug.SetGCPercent(to)
+			percent = to
+		}
+	}
+	defer setPercent(defaultPercent)
 	clock.Every(ctx, time.Second, func(context.Context) {
 		allocated, live := read("/gc/heap/allocs:bytes"), read("/gc/heap/live:bytes")
 		rate := allocated - before
@@ -49,14 +65,20 @@ func Run(ctx context.Context, strain func() uint64) {
 		if n := strain(); n != seenStrain {
 			seenStrain, pausedUntil = n, clock.Now().Add(crowdTime)
 		}
-		if clock.Now().Before(pausedUntil) {
-			return
-		}
 		garbage := read("/memory/classes/heap/objects:bytes") - live
 		allowed := allowedGarbage(rate, live, read("/gc/scan/total:bytes"))
+		if clock.Now().Before(pausedUntil) {
+			allowed = math.Inf(1)
+		}
 		// The next decision is a second away, so the time of a collection is rounded to the nearest second.
 		garbageInHalfASecond := garbage + rate/2
-		if garbageInHalfASecond >= allowed && read("/gc/gogc:percent") == defaultPercent {
+		busyGarbage := live * busyPercent / 100
+		if live <= largeHeap || allowed <= busyGarbage {
+			setPercent(defaultPercent)
+		} else if garbage < busyGarbage/2 { // A collection that begins at its goal would stall the node.
+			setPercent(busyPercent)
+		}
+		if garbageInHalfASecond >= allowed && isOurs() {
 			runtime.GC()
 		}
 	})

@@ -93,3 +93,28 @@ func TestNoEarlyCollectionInACrowd(t *testing.T) {
 		}
 	})
 }
+
+func TestLowerGoalInACrowd(t *testing.T) {
+	defer debug.SetGCPercent(debug.SetGCPercent(defaultPercent))
+	t.Setenv("GOGC", "")
+	cache := make([]byte, 256*mb)
+	defer runtime.KeepAlive(cache)
+	for garbage, want := range map[int]float64{0: busyPercent, 100 * mb: defaultPercent} {
+		debug.FreeOSMemory()
+		dropped = make([]byte, garbage)
+		dropped = nil
+		sim.Always(t, func(t *testing.T) {
+			ctx, stop := context.WithCancel(t.Context())
+			defer stop()
+			go Run(ctx, func() uint64 { return 1 })
+			sim.Sleep(t, 30*time.Second)
+			if got := read("/gc/gogc:percent"); got != want {
+				t.Errorf("with %d bytes of garbage GOGC is %v in a crowd, want %v", garbage, got, want)
+			}
+			sim.Sleep(t, time.Minute)
+			if got := read("/gc/gogc:percent"); got != defaultPercent {
+				t.Errorf("GOGC is %v after the crowd", got)
+			}
+		})
+	}
+}
