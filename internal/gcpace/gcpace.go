@@ -72,16 +72,27 @@ func Run(ctx context.Context, strain func() uint64) {
 		}
 		// The next decision is a second away, so the time of a collection is rounded to the nearest second.
 		garbageInHalfASecond := garbage + rate/2
-		busyGarbage := live * busyPercent / 100
-		if live <= largeHeap || allowed <= busyGarbage {
-			setPercent(defaultPercent)
-		} else if garbage < busyGarbage/2 { // A collection that begins at its goal would stall the node.
-			setPercent(busyPercent)
-		}
 		if garbageInHalfASecond >= allowed && isOurs() {
 			runtime.GC()
 		}
+		if live <= largeHeap || allowed <= live*busyPercent/100 {
+			setPercent(defaultPercent)
+		} else if percent != busyPercent && awaitCollection(ctx) { // At other times the heap may be above the new goal.
+			setPercent(busyPercent)
+		}
 	})
+}
+
+// awaitCollection returns true as soon as a collection has ended, or false after almost a second without one.
+func awaitCollection(ctx context.Context) bool {
+	const cycles = "/gc/cycles/total:gc-cycles"
+	before := read(cycles)
+	for range 9 {
+		if clock.Sleep(ctx, 100*time.Millisecond) && read(cycles) != before {
+			return true
+		}
+	}
+	return false
 }
 
 func read(metric string) float64 {

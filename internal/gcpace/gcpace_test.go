@@ -99,22 +99,20 @@ func TestLowerGoalInACrowd(t *testing.T) {
 	t.Setenv("GOGC", "")
 	cache := make([]byte, 256*mb)
 	defer runtime.KeepAlive(cache)
-	for garbage, want := range map[int]float64{0: busyPercent, 100 * mb: defaultPercent} {
-		debug.FreeOSMemory()
-		dropped = make([]byte, garbage)
-		dropped = nil
-		sim.Always(t, func(t *testing.T) {
-			ctx, stop := context.WithCancel(t.Context())
-			defer stop()
-			go Run(ctx, func() uint64 { return 1 })
-			sim.Sleep(t, 30*time.Second)
+	debug.FreeOSMemory()
+	sim.Always(t, func(t *testing.T) {
+		ctx, stop := context.WithCancel(t.Context())
+		defer stop()
+		go Run(ctx, func() uint64 { return 1 })
+		expect := func(after time.Duration, want float64, when string) {
+			sim.Sleep(t, after)
 			if got := read("/gc/gogc:percent"); got != want {
-				t.Errorf("with %d bytes of garbage GOGC is %v in a crowd, want %v", garbage, got, want)
+				t.Errorf("GOGC is %v %s, want %v", got, when, want)
 			}
-			sim.Sleep(t, time.Minute)
-			if got := read("/gc/gogc:percent"); got != defaultPercent {
-				t.Errorf("GOGC is %v after the crowd", got)
-			}
-		})
-	}
+		}
+		expect(10*time.Second+450*time.Millisecond, defaultPercent, "before the next collection")
+		runtime.GC()
+		expect(time.Second, busyPercent, "in a crowd")
+		expect(time.Minute, defaultPercent, "after the crowd")
+	})
 }
