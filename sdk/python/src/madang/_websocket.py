@@ -117,7 +117,6 @@ async def _connect(url: str, tls: ssl.SSLContext, proxy: str | None) -> ClientCo
         subprotocols=[Subprotocol("mqtt")],
         ssl=tls if url.startswith("https:") else None,
         proxy=proxy,
-        compression=None,
         max_size=None,
         open_timeout=None,  # Pulse decides when a connection is dead.
         ping_interval=None,
