@@ -25,7 +25,7 @@ import (
 
 const (
 	defaultPercent = 100      // GOGC
-	busyPercent    = 60       // GOGC of a large heap while no early collections keep its garbage lower
+	busyPercent    = 45       // GOGC of a large heap while no early collections keep its garbage lower
 	largeHeap      = 64 << 20 // live bytes
 
 	scanRate   = 25 << 20 // bytes a second that collections should scan at most; about a twentieth of a core
