@@ -20,7 +20,7 @@ const (
 	stragglerWait   = 10 * time.Second // for the last deliveries after the last message
 
 	// textPrefix precedes the time at which a message was due, in µs since epoch.
-	textPrefix = "what a goal, did you see that? "
+	textPrefix = " @T"
 )
 
 // channelServer is a running server with one public channel, which anonymous viewers can read.
@@ -43,7 +43,7 @@ func audience(r *run) {
 	c := s.viewers
 	defer func() { f["peak_mb"], f["lost_connections"] = megabytesOf(s.pid, "VmHWM"), float64(c.count("ended")) }()
 	write := inBackground(func(due time.Time) {
-		s.post(rand.N(audienceWriters), fmt.Sprint(textPrefix, due.Sub(epoch).Microseconds()))
+		s.post(rand.N(audienceWriters), fmt.Sprint(randomText(), textPrefix, due.Sub(epoch).Microseconds()))
 	})
 	r.during("a page of messages", func() {
 		for range livePage {
@@ -61,7 +61,7 @@ func audience(r *run) {
 		time.AfterFunc(r.within*time.Duration(i)/time.Duration(r.users), func() {
 			s.keepWatching(p, func(body []byte) {
 				due := time.Duration(number(body, textPrefix)) * time.Microsecond
-				if !isSteady(due) {
+				if !isSteady(due) || !p.inflatesAll() {
 					return
 				}
 				if p.id%timedViewers == 0 {
@@ -77,6 +77,7 @@ func audience(r *run) {
 	finishChat()
 
 	began, cpu, generator := time.Now(), cpuOf(s.pid), r.generatorCPU()
+	bytesBefore := c.received.Load()
 	steadyFrom.Store(began.Sub(epoch).Microseconds())
 	finishChat = r.offer(r.rate, func(due time.Time) <-chan struct{} {
 		sent.Add(1)
@@ -88,15 +89,23 @@ func audience(r *run) {
 	f["steady_generator_cpu_s_per_s"] = (r.generatorCPU() - generator) / seconds
 	finishChat()
 
-	expected, finished := sent.Load()*int64(r.users), time.Now()
+	counting := r.users
+	if r.deflates {
+		counting = (r.users + timedViewers - 1) / timedViewers
+	}
+	expected, finished := sent.Load()*int64(counting), time.Now()
 	r.await("the last deliveries", func() bool {
 		return delivered.Load() >= expected || (r.centrifugo != "" && time.Since(finished) > stragglerWait)
 	})
 	f["delivered_percent"] = 100 * float64(delivered.Load()) / float64(expected)
+	f["bytes_a_delivery"] = float64(c.received.Load()-bytesBefore) / float64(sent.Load()*int64(r.users))
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	f["steady_p50_ms"], f["steady_p99_ms"] = percentileMS(c.waits["timed"], 50), percentileMS(c.waits["timed"], 99)
 }
+
+// inflatesAll reports whether a viewer still inflates after its first page. Inflating for all would take both cores.
+func (p *phone) inflatesAll() bool { return !p.crowd.run.deflates || p.id%timedViewers == 0 }
 
 // keepWatching keeps a viewer in the channel. After a failure it reconnects in one to three seconds.
 func (s *channelServer) keepWatching(p *phone, onMessage func(body []byte)) {
@@ -144,6 +153,9 @@ func watchMadang(p *phone, onPage func(), onMessage func(body []byte)) {
 			onMessage(body)
 		case bytes.Count(body, []byte(textPrefix)) == livePage:
 			onPage()
+			if socket, ok := l.out.(*webSocket); ok {
+				socket.skipsData = !p.inflatesAll()
+			}
 		}
 	}
 }

@@ -26,7 +26,7 @@ type options struct {
 	capMB                                    int
 	cores, rate                              float64
 	within, phase, rest, limit               time.Duration
-	keepsProfiles, killsFollower             bool
+	keepsProfiles, killsFollower, deflates   bool
 }
 
 // scenarios has each scenario with its default users and share of cores.
@@ -78,6 +78,7 @@ func TestSmallCrowd(t *testing.T) {
 		"-via http -mode password -users 2 orderly",
 		"live",
 		"audience",
+		"-users 41 -rate 50 -deflate audience",
 		"raid",
 		"-rate 20 million",
 	} {
@@ -97,6 +98,7 @@ func bench(t *testing.T, town int, args string) {
 	rate := f.Float64("rate", 0, "messages a second; by default 5 with a live room, but 500 in million")
 	f.StringVar(&o.binary, "binary", "", "madang binary; by default this tree is built")
 	f.StringVar(&o.centrifugo, "centrifugo", "", "audience: measure this binary of Centrifugo 6 instead of Madang")
+	f.BoolVar(&o.deflates, "deflate", false, "WebSocket clients offer permessage-deflate, as Chrome does")
 	f.StringVar(&o.dir, "dir", "bin/crowd", "directory that keeps the filled stores, the profiles and the logs")
 	f.BoolVar(&o.keepsProfiles, "profiles", true, "take a CPU profile of every 10 s")
 	f.StringVar(&o.goMemory, "gomemlimit", "2GiB", "GOMEMLIMIT of each node, except in cap")

@@ -48,7 +48,6 @@ type webShow struct {
 	node    *crowdNode
 	crowd   *arrivingCrowd
 	client  *http.Client
-	words   []string
 	written atomic.Int64
 
 	sentAt, deletedAt sync.Map // time by seq
@@ -70,13 +69,6 @@ func (r *run) startWebShow() *webShow {
 	s.client = &http.Client{Timeout: 30 * time.Second, Transport: &http.Transport{
 		TLSClientConfig: s.crowd.newPhone(0).tls, MaxIdleConnsPerHost: 1000, DisableCompression: true,
 	}}
-	for range 2000 { // Random words compress worse than a language.
-		word := make([]byte, 2+rand.N(6))
-		for i := range word {
-			word[i] = byte('a' + rand.N(26))
-		}
-		s.words = append(s.words, string(word))
-	}
 	s.send(http.MethodPut, "", s.tokenOf(-1), -1, `{"kind":"public","guest":"read"}`)
 	return s
 }
@@ -117,14 +109,31 @@ func (s *webShow) send(method, path, token string, viewer int, body string) (*ht
 	return response, content
 }
 
+// vocabulary contains random words, which compress worse than a language.
+var vocabulary = sync.OnceValue(func() (words []string) {
+	for range 2000 {
+		word := make([]byte, 2+rand.N(6))
+		for i := range word {
+			word[i] = byte('a' + rand.N(26))
+		}
+		words = append(words, string(word))
+	}
+	return words
+})
+
+func randomText() string {
+	text, words := make([]string, 3+rand.N(8)), vocabulary()
+	for i := range text {
+		text[i] = words[rand.N(len(words))]
+	}
+	return strings.Join(text, " ")
+}
+
 // write lets a new user post a message after a preflight. It returns the seq.
 func (s *webShow) write(due time.Time) uint64 {
-	user, text := int(s.written.Add(1)), make([]string, 3+rand.N(8))
-	for i := range text {
-		text[i] = s.words[rand.N(len(s.words))]
-	}
+	user := int(s.written.Add(1))
 	s.send(http.MethodOptions, "/messages", "", user, "")
-	body := fmt.Sprintf(`{"cid":"%016x","data":{"text":%q}}`, rand.Uint64(), strings.Join(text, " "))
+	body := fmt.Sprintf(`{"cid":"%016x","data":{"text":%q}}`, rand.Uint64(), randomText())
 	_, result := s.send(http.MethodPost, "/messages", s.tokenOf(user), user, body)
 	s.crowd.recordWait("posted", due)
 	return uint64(number(result, `"seq":`))
@@ -230,17 +239,6 @@ func behindNginx(r *run) {
 	f["message_p99_ms"], f["deletion_p99_ms"] = s.crowd.takeP99("shown"), s.crowd.takeP99("removed")
 	f["first_pages_again"] = float64(s.crowd.count("gaps"))
 	finishChat()
-}
-
-type countedConn struct {
-	net.Conn
-	bytes *atomic.Int64
-}
-
-func (c countedConn) Read(p []byte) (int, error) {
-	n, err := c.Conn.Read(p)
-	c.bytes.Add(int64(n))
-	return n, err
 }
 
 // watch polls and reports like web/client/src/live/cdn. Every twentieth viewer records delays.

@@ -21,11 +21,13 @@ import (
 	"github.com/madang-chat/madang/internal/test/porttest"
 )
 
-// centrifugoConfig is for Centrifugo 6. It enables TLS, anonymous viewers and a history in memory, and leaves all other
-// settings at their defaults, except for the usage statistics, which would go to the internet.
+// centrifugoConfig is for Centrifugo 6. It enables TLS, anonymous viewers and a history in memory. With -deflate it
+// also enables compression, and the cache that compresses a message once for all viewers. All other settings keep their
+// defaults, except for the usage statistics, which would go to the internet.
 const centrifugoConfig = `
 http_server: {address: %s, port: %s, tls: {enabled: true, cert_pem: %q, key_pem: %q}}
 http_api: {key: %q}
+websocket: {compression: %t, compression_prepared_message_size: 1048576}
 client: {allow_anonymous_connect_without_token: true}
 channel:
   without_namespace:
@@ -48,7 +50,7 @@ func (r *run) startCentrifugo() *channelServer {
 	host, port, _ := net.SplitHostPort(addr)
 	cert, key := certtest.New(r.t).IssueUntil(r.t, filepath.Join(dir, "localhost.pem"), time.Now().AddDate(0, 3, 0))
 	config := filepath.Join(dir, "config.yaml")
-	r.check(os.WriteFile(config, fmt.Appendf(nil, centrifugoConfig, host, port, cert, key, secret), 0o600))
+	r.check(os.WriteFile(config, fmt.Appendf(nil, centrifugoConfig, host, port, cert, key, secret, r.deflates), 0o600))
 	cmd := exec.CommandContext(r.ctx, r.centrifugo, "--config", config)
 	cmd.Env, cmd.Stdout, cmd.Stderr = []string{"GOMEMLIMIT=" + r.goMemory}, r.t.Output(), r.t.Output()
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
@@ -117,6 +119,7 @@ func watchCentrifugo(p *phone, onPage func(), onMessage func(body []byte)) {
 				onMessage(reply)
 			case bytes.Count(reply, []byte(textPrefix)) == livePage:
 				onPage()
+				socket.skipsData = !p.inflatesAll()
 			case string(reply) == "{}": // a ping, which the pong repeats
 				fmt.Fprint(socket, "{}")
 			case bytes.Contains(reply, []byte(`"error":`)):

@@ -25,8 +25,9 @@ type arrivingCrowd struct {
 	run         *run
 	label, mode string
 	routes      []string
-	path        string      // of the WebSocket endpoint
-	isPatient   atomic.Bool // The phones open no second connection.
+	path        string       // of the WebSocket endpoint
+	isPatient   atomic.Bool  // The phones open no second connection.
+	received    atomic.Int64 // bytes of MQTT connections, with TLS
 
 	mu      sync.Mutex
 	phones  []*phone

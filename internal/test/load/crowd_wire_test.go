@@ -13,8 +13,8 @@ import (
 	"net"
 	"net/http"
 	"regexp"
-	"slices"
 	"strings"
+	"sync/atomic"
 )
 
 const readBuffer = 1024
@@ -44,6 +44,17 @@ func (p *phone) dialTCP(ctx context.Context, addr string) (net.Conn, error) {
 	return p.wrap(c), nil
 }
 
+type countedConn struct {
+	net.Conn
+	received *atomic.Int64
+}
+
+func (c countedConn) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	c.received.Add(int64(n))
+	return n, err
+}
+
 // dial opens a wire and runs login on it. The end of ctx stops both.
 func (p *phone) dial(ctx context.Context, addr string, login func(*wire) error) (_ *wire, err error) {
 	via := p.crowd.run.via
@@ -51,7 +62,9 @@ func (p *phone) dial(ctx context.Context, addr string, login func(*wire) error) 
 	if strings.HasPrefix(via, "http") {
 		socket, err = openLongPoll(ctx, p.browser(), via+"://"+addr+"/mqtt/http")
 	} else {
-		socket, err = p.dialTCP(ctx, addr)
+		var conn net.Conn
+		conn, err = p.dialTCP(ctx, addr)
+		socket = countedConn{conn, &p.crowd.received}
 	}
 	if err != nil {
 		return nil, err
@@ -62,7 +75,7 @@ func (p *phone) dial(ctx context.Context, addr string, login func(*wire) error) 
 		stream = tls.Client(socket.(net.Conn), p.tls)
 	}
 	if strings.HasPrefix(via, "ws") {
-		stream, err = upgrade(stream, addr, p.crowd.path)
+		stream, err = upgrade(stream, addr, p.crowd.path, p.crowd.run.deflates)
 	}
 	if err == nil {
 		w.out, w.in = stream, bufio.NewReaderSize(stream, readBuffer)
@@ -127,89 +140,4 @@ func reasonOf(code byte, properties []byte) string {
 		return fmt.Sprintf("%#x %s", code, found[1])
 	}
 	return fmt.Sprintf("%#x", code)
-}
-
-// webSocket adds and removes the frames of WebSocket.
-type webSocket struct {
-	out  io.Writer
-	in   *bufio.Reader
-	left int // So many bytes of the current frame are unread.
-}
-
-func upgrade(stream io.ReadWriter, addr, path string) (*webSocket, error) {
-	fmt.Fprintf(stream, "GET %s HTTP/1.1\r\nHost: %s\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"+
-		"Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n"+
-		"Sec-WebSocket-Protocol: mqtt\r\n\r\n", path, addr)
-	w := &webSocket{out: stream, in: bufio.NewReaderSize(stream, readBuffer)}
-	response, err := http.ReadResponse(w.in, nil)
-	if err == nil && response.StatusCode != http.StatusSwitchingProtocols {
-		err = refusalOf(response)
-	}
-	return w, err
-}
-
-const opBinary, opClose, opPing, opPong = 2, 8, 9, 10
-
-func (w *webSocket) Read(p []byte) (int, error) {
-	for w.left == 0 {
-		head, err := w.in.Peek(2)
-		if err != nil {
-			return 0, err
-		}
-		op, size, sizeBytes := head[0]&15, int(head[1]), 0
-		if size >= 126 {
-			size, sizeBytes = 0, 2+6*(size-126)
-		}
-		head, err = w.in.Peek(2 + sizeBytes)
-		if err != nil || op == opClose {
-			return 0, io.EOF
-		}
-		for _, b := range head[2:] {
-			size = size<<8 | int(b)
-		}
-		_, _ = w.in.Discard(len(head))
-		if op == opPing {
-			_, _ = w.in.Discard(size)
-			_ = w.frame(opPong, nil)
-			continue
-		}
-		w.left = size
-	}
-	n, err := w.in.Read(p[:min(len(p), w.left)])
-	w.left -= n
-	return n, err
-}
-
-// nextFrame returns the payload of the next frame. It reuses buffer.
-func (w *webSocket) nextFrame(buffer []byte) ([]byte, error) {
-	buffer = slices.Grow(buffer[:0], 1)[:1]
-	if _, err := w.Read(buffer); err != nil {
-		return nil, err
-	}
-	buffer = slices.Grow(buffer, w.left)[:1+w.left]
-	_, err := io.ReadFull(w, buffer[1:])
-	return buffer, err
-}
-
-func (w *webSocket) Write(p []byte) (int, error) {
-	for part := range slices.Chunk(p, 1<<16-1) { // frame writes the length in 16 bits.
-		if err := w.frame(opBinary, part); err != nil {
-			return 0, err
-		}
-	}
-	return len(p), nil
-}
-
-func (w *webSocket) frame(op byte, payload []byte) error {
-	const mask = 7
-	head := []byte{0x80 | op, 0x80 | byte(len(payload))}
-	if len(payload) >= 126 {
-		head = append([]byte{0x80 | op, 0xfe}, u16(len(payload))...)
-	}
-	frame := slices.Concat(head, []byte{mask, mask, mask, mask}, payload)
-	for i := len(head) + 4; i < len(frame); i++ {
-		frame[i] ^= mask
-	}
-	_, err := w.out.Write(frame)
-	return err
 }
