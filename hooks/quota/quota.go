@@ -13,6 +13,7 @@ import (
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/protocol/limit"
 	"github.com/madang-chat/madang/protocol/problem"
+	"github.com/madang-chat/madang/protocol/topic"
 )
 
 // burst is how many seconds' worth of messages and bytes an idle holder may send at once.
@@ -44,6 +45,9 @@ type Name struct{ NS, Name string }
 
 // Quotas has the quotas of all holders on a node. It is safe for concurrent use.
 type Quotas struct {
+	// Keys has the quotas of API keys, if they have other limits than users. Set it before the first Acquire.
+	Keys *Quotas
+
 	limits atomic.Pointer[Limits]
 	began  time.Time
 	seed   maphash.Seed
@@ -132,6 +136,9 @@ func (b *bucket) take(now, cost, deep int64) (wait int64) {
 func (q *Quotas) Acquire(holder Name) *Quota {
 	if q == nil {
 		return nil
+	}
+	if q.Keys != nil && topic.IsService(holder.Name) {
+		return q.Keys.Acquire(holder)
 	}
 	s := &q.shards[maphash.Comparable(q.seed, holder)%shards]
 	s.mu.Lock()

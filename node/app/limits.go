@@ -37,6 +37,7 @@ type quotas struct {
 func newQuotas(l *limit.Limits) quotas {
 	none := func() *quota.Quotas { return quota.New(quota.Limits{}) }
 	q := quotas{none(), none(), none(), none(), none(), none(), none(), none()}
+	q.users.Keys = none()
 	q.set(l)
 	return q
 }
@@ -48,6 +49,8 @@ func (q *quotas) set(l *limit.Limits) {
 		}
 	}
 	q.users.Set(rate(l.OfUser, "A user sends at most", limit.MessagesPerSecond, limit.BytesPerSecond, l.Message))
+	q.users.Keys.Set(
+		rate(l.RateOfKey(), "An API key sends at most", limit.KeyMessagesPerSecond, limit.KeyBytesPerSecond, l.Message))
 	q.rooms.Set(rate(l.OfRoom, "A room takes at most", limit.RoomMessagesPerSecond, limit.RoomBytesPerSecond, l.Message))
 	q.addresses.Set(rate(l.OfAddress, "An address sends at most", limit.AddressMessagesPerSecond, limit.AddressBytesPerSecond, l.LargestMessage()))
 	q.plain.Set(rate(l.OfPlain, "A device sends at most", limit.PlainMessagesPerSecond, limit.PlainBytesPerSecond, l.PlainMessage))

@@ -49,6 +49,8 @@ const (
 	KeepaliveMax
 	MessagesPerSecond
 	BytesPerSecond
+	KeyMessagesPerSecond
+	KeyBytesPerSecond
 	FloodRefusals
 	RoomMessagesPerSecond
 	RoomBytesPerSecond
@@ -88,6 +90,7 @@ var names = [end]string{
 	ConnectQueue: "connect_queue", FloodRefusals: "flood_refusals",
 	RegisterRate: "register_rate", ConnectTimeout: "connect_timeout", KeepaliveMin: "keepalive_min", KeepaliveMax: "keepalive_max",
 	MessagesPerSecond: "messages_per_second", BytesPerSecond: "bytes_per_second",
+	KeyMessagesPerSecond: "key_messages_per_second", KeyBytesPerSecond: "key_bytes_per_second",
 	RoomMessagesPerSecond: "room_messages_per_second", RoomBytesPerSecond: "room_bytes_per_second",
 	AddressMessagesPerSecond: "address_messages_per_second", AddressBytesPerSecond: "address_bytes_per_second",
 	PlainMessagesPerSecond: "plain_messages_per_second", PlainBytesPerSecond: "plain_bytes_per_second", Retained: "retained",

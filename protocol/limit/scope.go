@@ -39,7 +39,8 @@ func (k Key) Scope() Scope {
 		SessionExpiry, WillDelay, FiltersPerSubscribe, FiltersPerSession, TopicLevels, TopicLength, ClientID, StateKeys,
 		StateValue, ConnectTimeout, KeepaliveMin, KeepaliveMax, MessagesPerSecond, BytesPerSecond, FloodRefusals,
 		PlainMessagesPerSecond, PlainBytesPerSecond, PlainMessage, PlainFilters, PlainSessions, File, FileBytesPerUser,
-		UploadsPerUser, VisitorMessage, VisitorMessagesPerMinute, VisitorFileBytes,
+		UploadsPerUser, VisitorMessage, VisitorMessagesPerMinute, VisitorFileBytes, KeyMessagesPerSecond,
+		KeyBytesPerSecond,
 		OutboundBytes: // above it, clients that keep up are still served
 		return OfClient
 	default:

@@ -54,6 +54,7 @@ type Limits struct {
 	KeepaliveMin          time.Duration
 	KeepaliveMax          time.Duration
 	OfUser                Rate
+	OfKey                 Rate // see RateOfKey
 	OfRoom                Rate
 	OfAddress             Rate
 	OfPlain               Rate
@@ -97,3 +98,16 @@ func (l *Limits) LargestMessage() int64 {
 
 // Fixed returns l. Its method value stands for limits that no reload changes.
 func (l *Limits) Fixed() *Limits { return l }
+
+// RateOfKey returns the rate of one API key in one namespace, which is never below that of a user.
+func (l *Limits) RateOfKey() Rate {
+	return Rate{Messages: higher(l.OfKey.Messages, l.OfUser.Messages), Bytes: higher(l.OfKey.Bytes, l.OfUser.Bytes)}
+}
+
+// higher returns the higher of two limits, where 0 means no limit.
+func higher[N int | int64](a, b N) N {
+	if a == 0 || b == 0 {
+		return 0
+	}
+	return max(a, b)
+}

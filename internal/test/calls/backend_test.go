@@ -1,0 +1,35 @@
+package calls
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/madang-chat/madang/internal/test/sim"
+	"github.com/madang-chat/madang/internal/test/testcluster"
+)
+
+// Simulated time stands still during the calls, so each holder has only its burst of four seconds.
+func TestKeyHasARateOfItsOwn(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		s := startSaaS(t, 1, testcluster.Options{Set: []string{
+			"limits.messages_per_second=2", "limits.key_messages_per_second=10",
+		}})
+		untilRefusal := func(call func(n int) string) (n int, refusal string) {
+			for ; !strings.Contains(refusal, "rate_limited") && n < 200; n++ {
+				refusal = call(n)
+			}
+			return n, refusal
+		}
+		s.expect("PUT /rooms/guild", `{"members":[{"user":"ann"}]}`)
+		n, refusal := untilRefusal(func(int) string { return s.ask("POST /rooms/guild/messages", hello, "Madang-As: ann") })
+		if expectTexts(t, "as a user", refusal, "limits.messages_per_second"); n > 12 {
+			t.Errorf("the key has written %d times as a user", n)
+		}
+		n, refusal = untilRefusal(func(n int) string { return s.ask("POST /rooms/guild/invite", fmt.Sprintf(`{"user":"u%d"}`, n)) })
+		if expectTexts(t, "the key", refusal, "An API key", "limits.key_messages_per_second"); n < 39 {
+			t.Errorf("the key is refused after %d writes", n)
+		}
+	})
+}
