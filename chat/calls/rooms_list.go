@@ -82,12 +82,17 @@ type RoomsPage struct {
 }
 
 // RoomsList returns the rooms of which the caller is a member, or the public rooms. Guests are members of no room.
+// An API key gets all rooms.
 func (c *Calls) RoomsList(_ context.Context, id auth.Identity, in RoomsListInput) (RoomsPage, error) {
 	limit, err := rpc.PageLimit(in.Limit, defaultRooms, maxRooms)
 	if err != nil {
 		return RoomsPage{}, err
 	}
-	if in.All {
+	isOfKey := id.Service && !in.Public
+	if isOfKey && in.Sort == sortNewest {
+		return RoomsPage{}, refuseOwnRoomsOfKey("leave out sort to list all rooms")
+	}
+	if in.All || isOfKey {
 		return c.allRooms(id, in, limit)
 	}
 	var from *newestPlace
@@ -123,6 +128,12 @@ func (c *Calls) RoomsList(_ context.Context, id auth.Identity, in RoomsListInput
 		page.Next = ""
 	}
 	return page, nil
+}
+
+// refuseOwnRoomsOfKey refuses a call about the caller's rooms. otherwise says what a key can ask instead.
+func refuseOwnRoomsOfKey(otherwise string) error {
+	return problem.New(problem.BadPayload,
+		"An API key is a member of no room; %s, or make the call for a user with the header Madang-As.", otherwise)
 }
 
 // RoomSearchInput are the params of RoomSearch.

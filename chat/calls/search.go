@@ -153,6 +153,9 @@ func (c *Calls) Search(_ context.Context, id auth.Identity, in SearchInput) (Fou
 	if !guest.AllowsRooms(id) {
 		return Found{}, problem.New(problem.GuestReadOnly, "Guests have no rooms; name the room to search in.")
 	}
+	if id.Service && !in.Desk {
+		return Found{}, refuseOwnRoomsOfKey("name the room to search in")
+	}
 	if in.Desk {
 		if id, err = c.asDesk(id); err != nil {
 			return Found{}, err

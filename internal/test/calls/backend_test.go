@@ -33,3 +33,16 @@ func TestKeyHasARateOfItsOwn(t *testing.T) {
 		}
 	})
 }
+
+func TestKeyGetsNoEmptyListByAccident(t *testing.T) {
+	inSaaS(t, 1, func(t *testing.T, s saas) {
+		s.expect("PUT /rooms/guild", `{"members":[{"user":"ann"}]}`)
+		s.as("ann").expect("POST /rooms/guild/messages", hello)
+		s.birchKey.expect("PUT /rooms/foreign", `{}`)
+		s.expect("GET /rooms", "", `"room":"guild"`, "!foreign")
+		s.expect("GET /rooms?sort=newest", "", code("bad_payload"), "Madang-As")
+		s.expect("GET /search?from=ann", "", code("bad_payload"), "name the room", "Madang-As")
+		s.expect("GET /search?from=ann&room=guild", "", `"user":"ann"`)
+		expectTexts(t, "as ann", s.ask("GET /search?from=ann", "", "Madang-As: ann"), `"room":"guild"`)
+	})
+}
