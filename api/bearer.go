@@ -129,7 +129,9 @@ func (a *API) caller(r *http.Request, op *huma.Operation) (auth.Identity, error)
 		return auth.Identity{}, nil
 	}
 	id, err := a.bearer(r, headers)
-	if err == nil && len(ns) > 0 {
+	// The operator manages a namespace from outside, also before it exists and while it is suspended.
+	isFromOutside := len(as) == 0 && strings.Join(ns, ",") == r.PathValue("namespace") && auth.IsOperator(id)
+	if err == nil && len(ns) > 0 && !isFromOutside {
 		row := a.cfg.Table.Find(op.OperationID)
 		id.IsOperatorCall = row != nil && row.Has(rpc.ForOperator)
 		id, err = a.cfg.Calls.Config().Auth.In(r.Context(), id, strings.Join(ns, ","))

@@ -200,6 +200,14 @@ func checkSender(user string) error {
 	return nil
 }
 
+// AwaitTenant is CheckTenantReader for a namespace that another node may have created a moment ago.
+func (c *Calls) AwaitTenant(ctx context.Context, id auth.Identity, ns string) error {
+	if !c.catchUp(ctx) {
+		return problem.New(problem.NoQuorum, "")
+	}
+	return c.CheckTenantReader(id, ns)
+}
+
 // CheckTenantReader admits the operator and the namespace's own admins to a call about a whole namespace. Others get
 // the same refusal whether the namespace exists or not.
 func (c *Calls) CheckTenantReader(id auth.Identity, ns string) error {

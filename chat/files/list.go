@@ -79,6 +79,8 @@ type FileQuota struct {
 	MaxSize int64 `json:"max_size" doc:"bytes of the largest file; 0 = no limit"`
 	Used    int64 `json:"used" doc:"bytes that your files count for"`
 	Quota   int64 `json:"quota" doc:"bytes that they may count for; 0 = no limit"`
+
+	NamespaceLeft *int64 `json:"namespace_left,omitempty" doc:"bytes that are left of the namespace's max_file_bytes, if it has one"`
 }
 
 // Quota returns the limits of the caller's uploads.
@@ -88,5 +90,9 @@ func (s *Service) Quota(_ context.Context, id auth.Identity, _ struct{}) (FileQu
 	if err != nil {
 		return FileQuota{}, s.cfg.Calls.StoreError(err)
 	}
-	return FileQuota{Enabled: s.Enabled() && !id.Guest, MaxSize: l.File, Used: used, Quota: l.FileBytesPerUser}, nil
+	out := FileQuota{Enabled: s.Enabled() && !id.Guest, MaxSize: l.File, Used: used, Quota: l.FileBytesPerUser}
+	if most := s.cfg.Store.Tenant(id.Namespace).MaxFileBytes; most > 0 && out.Enabled && !id.Visitor {
+		out.NamespaceLeft = new(max(most-s.cfg.Store.Usage(id.Namespace).FileBytes, 0))
+	}
+	return out, nil
 }

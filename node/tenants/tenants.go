@@ -104,6 +104,11 @@ func (s *Service) put(ctx context.Context, id auth.Identity, in TenantInput) (Te
 	if err := in.check(); err != nil {
 		return Tenant{}, err
 	}
+	if in.Suspended != nil && *in.Suspended { // A mistyped name must not look like a suspended customer.
+		if err := s.calls.AwaitTenant(ctx, id, in.Namespace); err != nil {
+			return Tenant{}, err
+		}
+	}
 	rules, err := cmp.Or(in.Rules, &calls.NamespaceSetInput{}).Command()
 	if err != nil {
 		return Tenant{}, err

@@ -46,3 +46,20 @@ func TestKeyGetsNoEmptyListByAccident(t *testing.T) {
 		expectTexts(t, "as ann", s.ask("GET /search?from=ann", "", "Madang-As: ann"), `"room":"guild"`)
 	})
 }
+
+func TestBackendNamesTheTenantInEachRequest(t *testing.T) {
+	inSaaS(t, 3, func(t *testing.T, s saas) {
+		s.expect(putBirch, `{"suspended":true}`, code("not_found"), "no namespace")
+		s.expect("GET /cluster/namespaces", "", "!birch")
+		expectTexts(t, "creation", s.ask(putBirch, `{"max_users":2,"max_file_bytes":5000}`, inBirch), `"created":true`)
+		expectTexts(t, "suspension", s.on(s.nodes[2]).ask(putBirch, `{"suspended":true}`, inBirch), `"suspended":true`)
+		expectTexts(t, "usage", s.ask(birchUsage, "", inBirch), `"suspended":true`)
+		expectTexts(t, "its own key", s.birchKey.ask(birchUsage, "", inBirch), code("suspended"))
+		expectTexts(t, "resumption", s.ask(putBirch, `{"suspended":false}`, inBirch), `"created":false`, "!suspended")
+
+		three := `{"members":[{"user":"ann","name":"A"},{"user":"bob","name":"B"},{"user":"cat","name":"C"}]}`
+		expectTexts(t, "three users", s.ask("PUT /rooms/team", three, inBirch), code("limit"), "0 users, and 3 more")
+		s.byIssuer("birch/ann").expect("GET /me/files", "", `"namespace_left":5000`)
+		s.as("ann").expect("GET /me/files", "", "!namespace_left")
+	})
+}
