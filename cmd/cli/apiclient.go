@@ -32,6 +32,7 @@ const (
 // apiClient calls the HTTP API of a running broker.
 type apiClient struct {
 	server, user, token, caFile string
+	namespace                   string // "" = that of the login
 	passwordStdin               bool
 	refusesRedirects            bool
 	header                      http.Header // added to each request
@@ -44,6 +45,13 @@ func (c *apiClient) register(cmd *cobra.Command) {
 	fl.StringVar(&c.user, "user", "", "`user` to log in as, with --password-stdin")
 	fl.StringVar(&c.caFile, "cafile", "", "`file` with the certificates (PEM) to trust for https")
 	fl.BoolVar(&c.passwordStdin, "password-stdin", false, "read the user's password from the first line of stdin")
+}
+
+// registerInNamespace is register for a command that works within one namespace.
+func (c *apiClient) registerInNamespace(cmd *cobra.Command) {
+	c.register(cmd)
+	cmd.Flags().StringVar(&c.namespace, "namespace", "",
+		"`namespace` to work in, with an API key for all namespaces (default: that of the login)")
 }
 
 // call sends body to a path below /api/v1 and decodes the answer into result; both may be nil. If the broker refuses
@@ -146,6 +154,9 @@ func (c *apiClient) stream(ctx context.Context, method, path, token, contentType
 	}
 	if token != "" {
 		req.Header.Set("Authorization", "Bearer "+token)
+		if c.namespace != "" {
+			req.Header.Set("Madang-Namespace", c.namespace)
+		}
 	}
 	conf, err := pubsub.Trust(c.caFile)
 	if err != nil {

@@ -42,7 +42,7 @@ func newClientsCommand() *cobra.Command {
 			return printClients(cmd.OutOrStdout(), list.Clients)
 		},
 	}
-	c.register(cmd)
+	c.registerInNamespace(cmd)
 	fl := cmd.Flags()
 	fl.StringVar(&sort, "sort", "lag", "`figure` whose highest values come first: lag, queued, received, sent, throttled or refused")
 	fl.StringVar(&match, "match", "", "only connections whose user, device or address contains this `text`")
@@ -87,7 +87,7 @@ func newTraceCommand() *cobra.Command {
 			return nil // Ctrl-C is the usual end
 		},
 	}
-	c.register(cmd)
+	c.registerInNamespace(cmd)
 	cmd.Flags().IntVar(&seconds, "seconds", 60, "how long the trace lasts, at most 600")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print lines of JSON")
 	return cmd

@@ -38,7 +38,7 @@ func newDeliveryCommand() *cobra.Command {
 			return printDelivery(cmd.OutOrStdout(), &d)
 		},
 	}
-	c.register(cmd)
+	c.registerInNamespace(cmd)
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print the answer as JSON")
 	return cmd
 }

@@ -49,7 +49,7 @@ func newImportCommand() *cobra.Command {
 			return s.run(args[0])
 		},
 	}
-	s.client.register(cmd)
+	s.client.registerInNamespace(cmd)
 	fl := cmd.Flags()
 	fl.BoolVar(&s.isDryRun, "dry-run", false, "check everything, list what would be dropped, and change nothing; without a login, check only the export")
 	fl.StringToStringVar(&s.UserIDs, "map", map[string]string{}, "give a user of Slack another name, as `SLACK=USER`; repeat it in each run")

@@ -46,7 +46,7 @@ func newRetentionCommand() *cobra.Command {
 			RunE: func(cmd *cobra.Command, _ []string) error { return c.run(cmd, http.MethodDelete, "/waiting", nil) },
 		},
 	} {
-		c.register(cmd)
+		c.registerInNamespace(cmd)
 		group.AddCommand(cmd)
 	}
 	return group

@@ -17,7 +17,7 @@ func newRoomCommand() *cobra.Command {
 	group := shell.NewGroup("room", "Create, change, delete and list rooms")
 	var c apiClient
 	add := func(cmd *cobra.Command) {
-		c.register(cmd)
+		c.registerInNamespace(cmd)
 		group.AddCommand(cmd)
 	}
 	add(newRoomCreate(&c))

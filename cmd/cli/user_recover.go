@@ -54,7 +54,7 @@ func newUserRecover() *cobra.Command {
 			return err
 		},
 	}
-	c.register(cmd)
+	c.registerInNamespace(cmd)
 	cmd.Flags().StringVar(&dir, "dir", setup.DefaultDir, "`directory` that madang init has filled")
 	return cmd
 }
