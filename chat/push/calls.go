@@ -60,7 +60,12 @@ func (p pushCalls) get(_ context.Context, id auth.Identity, _ PushInfoInput) (ou
 // CheckToken returns a token in the form to store, or refuses it. The token of a provider that is not configured stays as
 // it is, for the webhook message.offline.
 func (s *Service) CheckToken(ns, name, token string) (string, error) {
-	p := s.Settings().Providers.Find(ns, name)
+	providers := s.Settings().Providers
+	p := providers.Find(ns, name)
+	if p == nil && slices.Contains(providers.AllNames(), name) && !s.webhookGetsTokens(ns) {
+		return "", problem.New(problem.Unsupported, "The provider %s does not serve this namespace, so the device "+
+			`would get no push; the operator can set its namespace to "*" (push.providers).`, name)
+	}
 	if p == nil {
 		return token, nil
 	}

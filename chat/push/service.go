@@ -33,6 +33,9 @@ type ServiceConfig struct {
 	Logger *slog.Logger
 
 	MayPush func(ns, user string, token *storage.Push) bool // see auth.Chain.MayPush
+
+	// WebhookGetsTokens reports whether a webhook gets message.offline of a namespace.
+	WebhookGetsTokens func(ns string) bool
 }
 
 // Settings are the part of the configuration that a reload replaces.
@@ -53,6 +56,8 @@ type Service struct {
 	badges   sync.Map // uint64 by storage.UserKey; see recentBadge
 	warnings sync.Map // *rate.Sometimes by warning
 
+	webhookGetsTokens func(ns string) bool
+
 	sendQuotas *quota.Quotas // of push.send, by recipient
 	sendSlots  chan struct{} // has an element for each request of push.send in flight for a service key
 	testSlots  chan struct{} // the same for users, who can fill it by endpoints that never answer
@@ -70,6 +75,7 @@ const warningPause = time.Minute
 func NewService(c ServiceConfig, first *Settings) *Service {
 	s := &Service{
 		store: c.Store, commands: c.Log, mayPush: c.MayPush, log: c.Logger.With("component", "push"),
+		webhookGetsTokens: c.WebhookGetsTokens,
 		results: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "madang_push_total", Help: "Attempts to send a push, by provider and result.",
 		}, []string{"provider", "result"}),

@@ -20,6 +20,7 @@ func (a *App) openPush() error {
 	}
 	a.push = push.NewService(push.ServiceConfig{
 		Store: a.store, Log: a.commands(), Logger: a.log, MayPush: a.auth.MayPush,
+		WebhookGetsTokens: func(ns string) bool { return a.webhooks.GetsTokens(storage.RoomKey{NS: ns}) },
 	}, settings)
 	a.metrics.MustRegister(a.push.Collector())
 	a.onStop("push", func(context.Context) error { a.push.Settings().Providers.Close(); return nil })

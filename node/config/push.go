@@ -107,7 +107,7 @@ var providerTable = []*Key{
 	},
 	{
 		Name: "namespace", Default: "chat", field: func(c *Config) any { return &c.provider().Namespace },
-		Doc: "The only namespace whose users get pushes through this provider.",
+		Doc: "The namespace whose users get pushes through this provider; `*` = all that have no provider of this name.",
 	},
 	{
 		Name: "key_file", field: func(c *Config) any { return &c.provider().KeyFile },
@@ -170,8 +170,8 @@ func (v *validator) push() {
 		default:
 			seen[name] = true
 		}
-		if !namespaceName.MatchString(p.Namespace) {
-			v.failProvider(i, "namespace", "%q is not the name of one namespace", p.Namespace)
+		if !namespaceName.MatchString(p.Namespace) && p.Namespace != "*" {
+			v.failProvider(i, "namespace", `%q is not the name of one namespace, nor "*" for all`, p.Namespace)
 		}
 		if p.KeyFile == "" {
 			v.failProvider(i, "key_file", "is needed: the JSON key of a service account for FCM, or the .p8 file for APNs")

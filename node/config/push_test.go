@@ -48,7 +48,7 @@ func TestWrongPushKeysAreExplained(t *testing.T) {
 		list("{name: ios, key_file: k}"):           `service: must be fcm or apns, not "ios"`,
 		list("{name: apns, key_file: k}"):          "team_id: must be",
 		list(fcm + ", sandbox: true}"):             "has no key_id",
-		list(fcm + ", namespace: '*'}"):            "one namespace",
+		list(fcm + ", namespace: 's*'}"):           "one namespace",
 		list(fcm + ", url: 'http://example.com'}"): "url: must be https",
 		list(fcm+"}", fcm+", namespace: shop}"):    "madang.yaml:4: push.providers[1].key_file: k: ", // valid, but unreadable
 	} {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"net/url"
 	"slices"
 	"strings"
@@ -19,6 +20,9 @@ const (
 	APNs    = "apns"
 )
 
+// AllNamespaces is the namespace of an App that serves them all. A namespace's own App of that name takes precedence.
+const AllNamespaces = "*"
+
 // Config describes the providers of a node.
 type Config struct {
 	// Web Push serves all namespaces.
@@ -32,7 +36,7 @@ type Config struct {
 	Dial outbound.Dial // nil = the operating system's
 }
 
-// App is the account of one app at FCM or APNs. It serves one namespace.
+// App is the account of one app at FCM or APNs. It serves one namespace, or with AllNamespaces every one.
 type App struct {
 	Name, Service, Namespace string
 	KeyFile                  string
@@ -135,9 +139,11 @@ func (s *Set) Find(namespace, name string) Provider {
 	if name == WebPush && s.webPush != nil {
 		return s.webPush
 	}
-	for _, p := range s.byNamespace[namespace] {
-		if p.Name() == name {
-			return p
+	for _, of := range [...]string{namespace, AllNamespaces} {
+		for _, p := range s.byNamespace[of] {
+			if p.Name() == name {
+				return p
+			}
 		}
 	}
 	return nil
@@ -149,9 +155,7 @@ func (s *Set) Names(namespace string) []string {
 	if s.webPush != nil {
 		names = append(names, WebPush)
 	}
-	for _, p := range s.byNamespace[namespace] {
-		names = append(names, p.Name())
-	}
+	names = slices.AppendSeq(names, maps.Keys(s.Services(namespace)))
 	slices.Sort(names)
 	return names
 }
@@ -160,7 +164,7 @@ func (s *Set) Names(namespace string) []string {
 // its own, because it has other tokens.
 func (s *Set) Services(namespace string) map[string]string {
 	services := map[string]string{}
-	for _, p := range s.byNamespace[namespace] {
+	for _, p := range slices.Concat(s.byNamespace[AllNamespaces], s.byNamespace[namespace]) {
 		services[p.Name()] = s.services[p]
 	}
 	return services
