@@ -103,14 +103,14 @@ func readList(param string, list *[]string, check func(string) error, into **com
 		return problem.New(problem.BadPayload, "%s must have at most %d items, and at most %d bytes as JSON.", param, maxForbidden, maxForbiddenBytes)
 	}
 	items := make([]string, 0, len(*list))
-	for _, item := range *list {
+	for i, item := range *list {
 		// Lists come from files and forms, so they contain empty lines, CRs and blanks after commas.
 		item = strings.TrimSpace(item)
 		if item == "" {
 			continue
 		}
 		if err := check(item); err != nil {
-			return problem.New(problem.BadPayload, "%s: %.40q: %v.", param, item, err)
+			return problem.New(problem.BadPayload, "%s: %.40q (item %d): %v.", param, item, i+1, err)
 		}
 		items = append(items, item)
 	}

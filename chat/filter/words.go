@@ -53,6 +53,9 @@ func patternOf(word string) (symbols []rune, length int) {
 	return symbols, len(chars)
 }
 
+// pastedList matches a line of a spreadsheet or of another service's list. As a phrase it would stop nothing.
+var pastedList = regexp.MustCompile(`[,;\t\n，、；،]|^["'“„‘«].*["'”“’»]$`)
+
 // CheckWord returns why a text cannot be a forbidden word, or nil.
 func CheckWord(word string) error {
 	switch _, length := patternOf(word); {
@@ -60,6 +63,8 @@ func CheckWord(word string) error {
 		return errors.New("a word must have a visible character other than *")
 	case length > maxWord:
 		return fmt.Errorf("a word must have at most %d characters", maxWord)
+	case pastedList.MatchString(word):
+		return errors.New("give each word or phrase as an item of its own, without commas, quotes or further columns")
 	}
 	return nil
 }
