@@ -24,7 +24,7 @@ import (
 const (
 	defaultFound = 20
 	maxFound     = 100
-	SearchWork   = 10_000 // entries read for one page, or steps of equal cost
+	SearchWork   = 10_000 // entries read for one page, or steps of equal cost; see also mergeWork
 )
 
 // SearchInput are the params of Search. Query or From must be set.
@@ -56,16 +56,14 @@ func (f Found) AppendJSON(dst []byte) []byte { return appendPage(dst, &f, &f.Mes
 // searchPosition is the position at which a search continues, encoded in the cursor. It grants no access: rights are
 // checked for every page.
 type searchPosition struct {
-	For  uint32 `json:"f"`           // hash of the search
-	Seq  uint64 `json:"s,omitempty"` // in one room: below this seq
-	Pos  uint64 `json:"p,omitempty"` // in all rooms: below this position; 0 = from the newest
-	Room string `json:"r,omitempty"` // room by room: beginning with this one
-	Each bool   `json:"e,omitempty"` // room by room: beginning with the first
+	For         uint32 `json:"f"`           // hash of the search
+	Seq         uint64 `json:"s,omitempty"` // in one room: below this seq
+	searchOrder        // in all rooms: from here on; the zero value = from the newest
 }
 
 func (p searchPosition) String() string {
 	b, err := json.Marshal(p)
-	if err != nil { // cannot happen with numbers and a name
+	if err != nil { // cannot happen with numbers
 		return ""
 	}
 	return base64.RawURLEncoding.EncodeToString(b)
@@ -92,7 +90,7 @@ func (in *SearchInput) position() (p searchPosition, err error) {
 	if err == nil {
 		err = rpc.StrictJSON(b, &p)
 	}
-	if err != nil || p.For != in.hash() || p.Room != "" && !topic.IsRoom(p.Room) {
+	if err != nil || p.For != in.hash() {
 		return p, problem.New(problem.BadPayload, "cursor must be the \"next\" of a page of the same search.")
 	}
 	return p, nil
@@ -118,9 +116,6 @@ func (in *SearchInput) check() (find storage.Find, err error) {
 }
 
 // Search finds messages in a room that the caller may read, or in all rooms of which the caller is a member.
-//
-// A search in all rooms merges their messages, newest first, if the work limit allows a look at each room. Otherwise it
-// searches one room after the other, and only each page is sorted.
 func (c *Calls) Search(_ context.Context, id auth.Identity, in SearchInput) (Found, error) {
 	if c.cfg.NoSearch {
 		return Found{}, problem.New(problem.Unsupported, "Search is disabled on this node (search.enabled).")
@@ -138,9 +133,7 @@ func (c *Calls) Search(_ context.Context, id auth.Identity, in SearchInput) (Fou
 		return Found{}, err
 	}
 	limit = min(limit, maxFound)
-	work := in.work
-	work = cmp.Or(work, SearchWork)
-	find.Work = &work
+	find.Work = new(cmp.Or(in.work, SearchWork))
 	s := &searcher{c: c, user: id.User, in: &in, find: find, limit: limit, left: in.Bytes(), page: Found{Messages: []json.RawMessage{}}}
 	if in.Room != "" {
 		room, _, err := c.Readable(id, in.Room)
@@ -165,11 +158,7 @@ func (c *Calls) Search(_ context.Context, id auth.Identity, in SearchInput) (Fou
 	if err != nil {
 		return Found{}, c.searchFailed(err)
 	}
-	if at.Each || at.Room != "" {
-		err = s.oneByOne(rooms, at)
-	} else {
-		err = s.mergeRooms(rooms, at)
-	}
+	err = s.mergeRooms(rooms, at.searchOrder, cmp.Or(in.work, mergeWork(len(rooms))))
 	return s.page, c.searchFailed(err)
 }
 

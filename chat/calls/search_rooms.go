@@ -2,98 +2,107 @@ package calls
 
 import (
 	"cmp"
-	"encoding/json"
-	"slices"
 
 	"github.com/madang-chat/madang/internal/priority"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/search"
 )
 
-// fetched is how many messages of a room are searched at once while rooms are merged.
-const fetched = 4
+const (
+	fetched     = 4    // matches of a room that are searched at once while rooms are merged
+	fundedRooms = 1000 // rooms for which a page gets more work
+)
 
-// candidate is a room in a merged search. Its newest remaining match, if there is one, has a position of at most bound.
+// mergeWork returns the work for a page over a number of rooms. No match can be returned before every room has been
+// searched down to its time, which includes the entries that the room's index does not have yet.
+func mergeWork(rooms int) int { return SearchWork + min(rooms, fundedRooms)*search.BlockEntries }
+
+// searchOrder orders the entries of all rooms by their time. An imported entry has an old time and a new position.
+// Within a room, neither of the two ever falls.
+type searchOrder struct {
+	TS  int64  `json:"t,omitempty"`
+	Pos uint64 `json:"p,omitempty"`
+}
+
+func (o searchOrder) isAfter(other searchOrder) bool {
+	return cmp.Or(cmp.Compare(o.TS, other.TS), cmp.Compare(o.Pos, other.Pos)) > 0
+}
+
+// candidate is a room in a merged search.
 type candidate struct {
 	priority.Place
 	room   *storage.Room
-	bound  uint64
-	before uint64           // entries below this seq are still to be searched; 0 = none
-	found  []*storage.Entry // newest first; bound is the position of the first
+	bound  searchOrder      // no remaining match is after it
+	before uint64           // entries below this seq are still to be searched; 0 = none, or not begun
+	found  []*storage.Entry // newest first
 }
 
-// Before puts the highest bound first.
-func (x *candidate) Before(other *candidate) bool { return x.bound > other.bound }
+// Before puts the latest bound first.
+func (x *candidate) Before(other *candidate) bool { return x.bound.isAfter(other.bound) }
 
-// seqLimit returns the seq below which the entries of a room have positions below pos; 0 = no entry is that old.
-func (s *searcher) seqLimit(room *storage.Room, pos uint64) (uint64, error) {
-	if pos == 0 || room.Head.Pos < pos {
-		return room.Head.Seq + 1, nil
-	}
-	seq, err := s.c.cfg.Store.SeqAfter(room.Key, pos-1)
-	if seq <= room.Head.First {
-		return 0, err
-	}
-	return seq, err
-}
-
-// mergeRooms fills the page with the newest messages of all rooms whose position is below at.Pos.
-func (s *searcher) mergeRooms(rooms []*storage.Room, at searchPosition) error {
-	var h priority.Queue[*candidate]
+// mergeRooms fills the page with the newest matches of all rooms that are not after from. It always searches the room
+// with the latest bound, so the search can stop at any step and continue at that bound. It exceeds its work only until
+// the bound has moved, which takes at most one step for each room.
+func (s *searcher) mergeRooms(rooms []*storage.Room, from searchOrder, work int) error {
+	var queue priority.Queue[*candidate]
+	isFirstPage := from == searchOrder{}
 	for _, r := range rooms {
-		bound := r.Head.Pos
-		if at.Pos != 0 {
-			bound = min(bound, at.Pos-1)
+		bound := searchOrder{r.Head.TS, r.Head.Pos}
+		if !isFirstPage && bound.isAfter(from) {
+			bound = from
 		}
-		if r.Head.Kept() > 0 && bound > 0 {
-			h.Add(&candidate{room: r, bound: bound})
+		if r.Head.Kept() > 0 {
+			queue.Add(&candidate{room: r, bound: bound})
 		}
 	}
-	reached := at.Pos // matches at or above it are on this page or an earlier one
-	for len(h) > 0 {
-		x := h[0]
+	share := max(work/(2*len(queue)+1), 1) // so that one long room cannot use the work of all
+	for len(queue) > 0 {
+		x := queue[0]
+		goesOn, err := true, error(nil)
 		switch {
+		case len(x.found) > 0 && s.full(), len(x.found) == 0 && work <= 0 && x.bound != from:
+			goesOn = false
 		case len(x.found) > 0:
-			if s.full() {
-				s.continueAt(searchPosition{Pos: reached})
-				return nil
-			}
-			fits, err := s.add(x.room, x.found[0])
-			if err != nil {
-				return err
-			}
-			if !fits {
-				s.continueAt(searchPosition{Pos: reached})
-				return nil
-			}
-			reached, x.bound, x.found = x.bound, x.bound-1, x.found[1:]
-		case *s.find.Work <= 0 && len(s.page.Messages) > 0:
-			s.continueAt(searchPosition{Pos: reached})
-			return nil
-		case *s.find.Work <= 0: // the work limit is too low to find the newest match
-			s.continueAt(searchPosition{Pos: reached, Each: true})
-			return nil
+			goesOn, err = s.add(x.room, x.found[0])
+			x.found = x.found[1:]
 		default:
-			if err := s.fetch(x, at.Pos); err != nil {
-				return err
-			}
+			*s.find.Work = share
+			err = s.fetch(x)
+			work -= share - *s.find.Work
 		}
-		switch {
-		case len(x.found) > 0:
-			x.bound = x.found[0].Pos
-			h.Fix(x)
-		case x.before == 0:
-			h.Remove(x)
-		default:
-			h.Fix(x)
+		if err != nil {
+			return err
+		}
+		if !goesOn {
+			s.continueAt(searchPosition{searchOrder: x.bound})
+			return nil
+		}
+		if err := s.advance(&queue, x); err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
-// fetch searches for the next messages of a room.
-func (s *searcher) fetch(x *candidate, pos uint64) (err error) {
-	if x.before == 0 { // first search in this room
-		if x.before, err = s.seqLimit(x.room, pos); err != nil || x.before == 0 {
+// advance sets the bound of a room to its next match or its next entry to search. It removes a room that has neither.
+func (s *searcher) advance(queue *priority.Queue[*candidate], x *candidate) (err error) {
+	next := x.found
+	if len(next) == 0 && x.before > 0 {
+		next, err = s.c.cfg.Store.ViewOf(x.room).Unedited().PageBefore(x.before, 1, 1)
+	}
+	if len(next) == 0 {
+		queue.Remove(x)
+		return err
+	}
+	x.bound = searchOrder{next[0].TS, next[0].Pos}
+	queue.Fix(x)
+	return err
+}
+
+// fetch searches for the next matches of a room.
+func (s *searcher) fetch(x *candidate) (err error) {
+	if x.before == 0 {
+		if x.before, err = s.firstAfter(x.room, x.bound); err != nil {
 			return err
 		}
 	}
@@ -106,61 +115,17 @@ func (s *searcher) fetch(x *candidate, pos uint64) (err error) {
 	return err
 }
 
-// oneByOne fills the page from one room after the other, beginning with at.Room.
-func (s *searcher) oneByOne(rooms []*storage.Room, at searchPosition) error {
-	type item struct {
-		pos  uint64
-		form json.RawMessage
+// firstAfter returns the seq of the first entry of a room that is after bound, or that of its next entry.
+func (s *searcher) firstAfter(room *storage.Room, bound searchOrder) (uint64, error) {
+	store, head := s.c.cfg.Store, &room.Head
+	if !(searchOrder{head.TS, head.Pos}).isAfter(bound) {
+		return head.Seq + 1, nil
 	}
-	var items []item
-	defer func() {
-		slices.SortFunc(items, func(a, b item) int { return cmp.Compare(b.pos, a.pos) })
-		s.page.Messages = s.page.Messages[:0]
-		for _, it := range items {
-			s.page.Messages = append(s.page.Messages, it.form)
-		}
-	}()
-	for _, r := range rooms {
-		if r.Key.Room < at.Room {
-			continue
-		}
-		before := at.Seq
-		if r.Key.Room != at.Room || before == 0 {
-			var err error
-			if before, err = s.seqLimit(r, at.Pos); err != nil {
-				return err
-			}
-		}
-		if s.full() || *s.find.Work <= 0 {
-			s.continueAt(searchPosition{Pos: at.Pos, Room: r.Key.Room, Each: true})
-			return nil
-		}
-		f, empty, err := s.within(r, s.limit-len(s.page.Messages))
-		if err != nil {
-			return err
-		}
-		if empty || before == 0 {
-			continue
-		}
-		found, next, err := s.c.cfg.Store.ViewOf(r).Search(f, before)
-		if err != nil {
-			return err
-		}
-		for _, e := range found {
-			fits, err := s.add(r, e)
-			if err != nil {
-				return err
-			}
-			if !fits {
-				next = e.Seq + 1
-				break
-			}
-			items = append(items, item{e.Pos, s.page.Messages[len(s.page.Messages)-1]})
-		}
-		if next != 0 {
-			s.continueAt(searchPosition{Pos: at.Pos, Room: r.Key.Room, Seq: next, Each: true})
-			return nil
-		}
+	sameTime, sameErr := store.SeqSince(room.Key, head, bound.TS)
+	laterTime, laterErr := store.SeqSince(room.Key, head, bound.TS+1)
+	if err := cmp.Or(sameErr, laterErr); err != nil || sameTime == laterTime {
+		return laterTime, err
 	}
-	return nil
+	laterPos, err := store.SeqAfter(room.Key, bound.Pos)
+	return min(max(laterPos, sameTime), laterTime), err
 }

@@ -124,14 +124,11 @@ func TestSearchCursorOpensNothing(t *testing.T) {
 	r.must("carol", "room.join", `{"room":"pub"}`)
 	in := SearchInput{Query: "dinner"}
 	for _, p := range []searchPosition{
-		{Room: "priv"},
-		{Room: "priv", Seq: 99, Each: true},
-		{Room: "priv", Pos: 1 << 60, Each: true},
 		{Pos: 1 << 60},
-		{Each: true},
+		{TS: 1 << 60},
+		{TS: -1, Pos: 1},
 		{Seq: 99},
-		{Room: "a", Seq: 1},
-		{Seq: ^uint64(0), Pos: ^uint64(0), Each: true},
+		{Seq: ^uint64(0), TS: math.MaxInt64, Pos: ^uint64(0)},
 	} {
 		p.For = in.hash()
 		in.Cursor = p.String()
@@ -151,8 +148,7 @@ func TestSearchCursorOpensNothing(t *testing.T) {
 	}
 }
 
-// The pages contain every match once, however low the work limit is. With a sufficient limit they are sorted, newest
-// first.
+// The pages contain every match once and the newest first, however low the work limit is.
 func TestSearchPages(t *testing.T) {
 	r := newRig(t, nil)
 	users := 0
@@ -193,10 +189,6 @@ func TestSearchPages(t *testing.T) {
 			if !f.More {
 				break
 			}
-		}
-		if in.work < 10_000 {
-			slices.Sort(got)
-			slices.Sort(want)
 		}
 		if !slices.Equal(got, want) {
 			t.Fatalf("found %v, want %v", got, want)

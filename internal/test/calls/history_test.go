@@ -196,3 +196,43 @@ func TestExportReturnsToItsDeletedRoom(t *testing.T) {
 		bob.expect("GET /rooms/r/messages?thread=7", "", "better")
 	})
 }
+
+// The imported rooms have the newest positions, and times between those of the other messages.
+func TestSearchIsNewestFirstInManyRooms(t *testing.T) {
+	asAdmin(t, func(t *testing.T, admin caller) {
+		ann := admin.as("ann")
+		ann.expect("POST /rooms/live/messages", `{"data":{"text":"a dragon"}}`)
+		want := []string{"live"}
+		for i := range 60 {
+			room, lines := fmt.Sprint("r", i*7%60), []string{}
+			for id := 1; id <= 200; id++ {
+				lines = append(lines, message(1000*id+60-i, "bob", ""))
+			}
+			if i%10 == 0 {
+				lines[0], want = strings.Replace(lines[0], "old", "dragon", 1), append(want, room)
+			}
+			admin.expect("POST /rooms/"+room+"/import", history("private", append(lines, members, end)...), `"done":true`)
+		}
+		sim.Settle()
+		var got []string
+		for cursor, more := "", true; more; {
+			var page struct {
+				Messages []struct{ Room string }
+				Next     string
+			}
+			if err := json.Unmarshal([]byte(ann.expect("GET /search?q=dragon&limit=3&cursor="+cursor, "")), &page); err != nil {
+				t.Fatal(err)
+			}
+			if len(page.Messages) != min(3, len(want)-len(got)) {
+				t.Fatalf("after %v, a page has %v", got, page.Messages)
+			}
+			for _, m := range page.Messages {
+				got = append(got, m.Room)
+			}
+			cursor, more = page.Next, page.Next != ""
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("found %v, want %v", got, want)
+		}
+	})
+}
