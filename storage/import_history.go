@@ -123,9 +123,14 @@ func (t *tx) importReader(d *draft, h *ImportedHistory, c command.HistoryMember)
 	if hasMark {
 		read = min(*c.Read, read)
 	}
+	if !t.has(since.ImportedBans) {
+		c.Muted, c.Banned = 0, 0
+	}
 	switch was := t.member(d, c.User); {
+	case !was.Known() && c.Banned != 0:
+		return t.importMember(d, &command.ImportMember{User: c.User, Member: command.Member{Banned: c.Banned, Muted: c.Muted}})
 	case !was.Known() && c.Role != "":
-		member := command.Member{Role: c.Role, Since: d.head.Seq, At: t.now}
+		member := command.Member{Role: c.Role, Since: d.head.Seq, At: t.now, Muted: c.Muted}
 		if r := t.checkImportedMember(d, c.User, member); r.Outcome != command.Done {
 			return r
 		}

@@ -102,7 +102,7 @@ func (c *Calls) roomPutOf(id auth.Identity, in *RoomPutInput) (cmd *command.Room
 	}
 	cmd = &command.RoomPut{Room: storage.RoomKey{NS: id.Namespace, Room: in.Room}, By: ActorOf(id)}
 	if in.Name != nil {
-		cmd.Name = new(cleanRoomName(*in.Name))
+		cmd.Name = new(CleanRoomName(*in.Name))
 	}
 	if cmd.Attributes, err = ReadAttributes(in.Attributes, nil); err != nil {
 		return nil, err
@@ -117,9 +117,17 @@ func (c *Calls) roomPutOf(id auth.Identity, in *RoomPutInput) (cmd *command.Room
 	return cmd, err
 }
 
-// cleanRoomName turns an app's title into a valid name, so that an odd title cannot stop an order. It joins the lines
+// CleanUserName turns the name of a user in an app into a valid one, or into "".
+func CleanUserName(s string) string {
+	if name := text.CleanName(s, MaxUserName); auth.ValidDisplayName(name) {
+		return name
+	}
+	return ""
+}
+
+// CleanRoomName turns an app's title into a valid name, so that an odd title cannot stop an order. It joins the lines
 // and shortens the text. A title without a visible character becomes empty.
-func cleanRoomName(title string) string {
+func CleanRoomName(title string) string {
 	if text.ValidName(title, maxRoomName) {
 		return title
 	}
@@ -200,7 +208,7 @@ func (c *Calls) readManagedMembers(id auth.Identity, listed []ManagedMember) (ou
 // cleaned treats name and picture like the claims of a token, so that a customer's odd profile cannot stop an order.
 func (m ManagedMember) cleaned() command.PutMember {
 	out := command.PutMember{User: m.User, Role: m.Role, IsUnread: m.Unread}
-	if name := text.CleanName(m.Name, MaxUserName); auth.ValidDisplayName(name) {
+	if name := CleanUserName(m.Name); name != "" {
 		out.Name, out.Fold = name, text.LowerName(name)
 	}
 	if utf8.ValidString(m.Picture) && len(m.Picture) <= maxAvatar {

@@ -134,6 +134,11 @@ func (h *historyImport) addMessage(m *HistoryMessage, size int) error {
 		return err != nil || mode != ""
 	})
 	h.readID, h.waiting = m.ID, &pendingMessage{HistoryMessage: m, isSkipped: uint64(m.ID) <= h.cmd.LastID || mode == command.Erase}
+	if h.waiting.isSkipped && mode != command.Erase {
+		if err := h.refuseOlder(m.ID); err != nil {
+			return err
+		}
+	}
 	if !h.waiting.isSkipped {
 		if err := h.guard.admit(max(m.TS, h.headTS), size+HistoryOverhead); err != nil {
 			return err
@@ -145,6 +150,18 @@ func (h *historyImport) addMessage(m *HistoryMessage, size int) error {
 		}
 	}
 	return h.nextFile()
+}
+
+// refuseOlder refuses a message that belongs before the last imported one, unless an earlier import has had it.
+func (h *historyImport) refuseOlder(id HistoryID) error {
+	if err := h.index.load(); err != nil {
+		return h.service.calls.StoreError(err)
+	}
+	if h.index.mayHaveHad(id) {
+		return nil
+	}
+	return problem.New(problem.Conflict, "the room has newer messages but not message %d, and only grows at its end; "+
+		"merge the files in the order of their ids, delete the room, and import the merged file", id)
 }
 
 // deletionOf returns how a user was deleted, or "". An import must not undo that.
@@ -268,6 +285,8 @@ func (h *historyImport) addMember(m *HistoryMember) error {
 		return errors.New("role: a managed room has no owner; use operator or member")
 	case !topic.ValidRoom(room) && (m.Role != command.RoleMember || !topic.InDirect(room, m.User)):
 		return errors.New("a direct room has only its two users, with the role member")
+	case !topic.ValidRoom(room) && m.MutedUntil|m.BannedUntil != 0:
+		return errors.New("a direct room has no bans or mutes; let the other user block this one with blocks.add")
 	case len(h.members) == maxImportedMembers:
 		return fmt.Errorf("a history has at most %d members", maxImportedMembers)
 	}
@@ -295,7 +314,8 @@ func (h *historyImport) end(ctx context.Context) error {
 	return h.service.cfg.Barrier(ctx)
 }
 
-// readers returns the present members, and those of the file. A user who has left or was removed does not return.
+// readers returns the present members, and the members and banned users of the file. A user who has left or was removed
+// does not return, and neither does a ban or mute that was lifted.
 func (h *historyImport) readers() (all []command.HistoryMember, err error) {
 	if a, b, isDirect := topic.SplitDirect(h.cmd.Room.Room); isDirect {
 		for _, user := range []string{a, b} {
@@ -313,13 +333,21 @@ func (h *historyImport) readers() (all []command.HistoryMember, err error) {
 	}
 	isClosed, roomErr := h.isClosedToNewMembers()
 	for _, user := range slices.Sorted(maps.Keys(h.members)) {
+		m := h.members[user]
+		if now := h.service.cfg.Store.Now(); h.index.pardoned[user] || max(m.BannedUntil, m.MutedUntil) <= now {
+			m.BannedUntil, m.MutedUntil = 0, 0
+		} else if m.BannedUntil <= now {
+			m.BannedUntil = 0
+		}
 		switch {
-		case h.index.departed[user]:
+		case m.BannedUntil != 0:
+			all = append(all, command.HistoryMember{User: user, Banned: m.BannedUntil, Muted: m.MutedUntil})
+		case h.index.departed[user], h.members[user].BannedUntil != 0 && h.index.pardoned[user]:
 		case isClosed:
 			h.out.LeftOut = append(h.out.LeftOut, user)
 		default:
 			read, markErr := h.markOf(user)
-			all = append(all, command.HistoryMember{User: user, Role: h.members[user].Role, Read: read})
+			all = append(all, command.HistoryMember{User: user, Role: m.Role, Read: read, Muted: m.MutedUntil})
 			err = cmp.Or(err, markErr)
 		}
 	}

@@ -25,8 +25,10 @@ type historyIndex struct {
 
 	earlier, added []importedSeq // ascending by id
 	written        []writtenSeq  // the loaded messages that were written in Madang, ascending
+	removed        []uint64      // seqs of the loaded messages that are gone, ascending; 0 stands for all trimmed ones
 	departed       map[string]bool
-	hasOwnTexts    bool // a loaded message or edit was written in Madang
+	pardoned       map[string]bool // a ban or mute was lifted in Madang
+	hasOwnTexts    bool            // a loaded message or edit was written in Madang
 }
 
 type importedSeq struct {
@@ -54,6 +56,24 @@ func (x *historyIndex) seqOf(id HistoryID) (seq uint64, err error) {
 		seq = all[i].seq
 	}
 	return seq, err
+}
+
+// mayHaveHad reports whether an earlier import has stored a message. A removed message has lost its id, so it stands
+// for any id between those of its neighbours. The index must be loaded.
+func (x *historyIndex) mayHaveHad(id HistoryID) bool {
+	i := sort.Search(len(x.earlier), func(i int) bool { return x.earlier[i].id >= id })
+	from, to := uint64(0), uint64(math.MaxUint64)
+	if i > 0 {
+		from = x.earlier[i-1].seq
+	}
+	if i < len(x.earlier) {
+		to = x.earlier[i].seq
+		if x.earlier[i].id == id {
+			return true
+		}
+	}
+	j, _ := slices.BinarySearch(x.removed, from)
+	return j < len(x.removed) && x.removed[j] < to
 }
 
 // seqUpTo returns the seq of the newest message whose id is at most id, or 0. The index must be loaded.
@@ -85,7 +105,10 @@ func (x *historyIndex) load() error {
 	if room == nil {
 		return err
 	}
-	x.departed = map[string]bool{}
+	x.departed, x.pardoned = map[string]bool{}, map[string]bool{}
+	if room.IsTrimmed() {
+		x.removed = append(x.removed, 0)
+	}
 	for e, err := range x.store.View(x.room).Record().Forward(1, x.unread) {
 		if err != nil {
 			return err
@@ -105,15 +128,22 @@ func (x *historyIndex) note(e *storage.Entry) {
 	}
 	if id := importIDOf(e); id != 0 {
 		x.earlier = append(x.earlier, importedSeq{id, e.Seq})
-	} else if e.Erased == 0 && (e.Message() || e.Type == storage.TypeEdit) {
+	} else if e.Erased != 0 {
+		x.removed = append(x.removed, e.Seq)
+	} else if e.Message() || e.Type == storage.TypeEdit {
 		x.hasOwnTexts = true
 		if e.Message() && !e.IsSilent() {
 			x.written = append(x.written, writtenSeq{e.Seq, e.User})
 		}
 	}
-	if e.Type == storage.TypeSystem && json.Unmarshal(text.Member(e.JSON, "data"), &fields) == nil &&
-		slices.Contains([]string{"left", "removed", "banned"}, fields.Event) {
+	if e.Type != storage.TypeSystem || json.Unmarshal(text.Member(e.JSON, "data"), &fields) != nil {
+		return
+	}
+	switch fields.Event {
+	case "left", "removed", "banned":
 		x.departed[fields.User] = true
+	case "unbanned", "unmuted":
+		x.pardoned[fields.User] = true
 	}
 }
 

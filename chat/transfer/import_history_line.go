@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/madang-chat/madang/chat/calls"
-	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/protocol/envelope"
 	"github.com/madang-chat/madang/protocol/problem"
@@ -99,6 +98,9 @@ type HistoryMember struct {
 	User string       `json:"user"`
 	Role storage.Role `json:"role,omitempty"`
 	Read *HistoryID   `json:"read,omitempty"` // id of the last read message; 0 = nothing is read, nil = everything
+
+	MutedUntil  int64 `json:"muted_until,omitempty"`  // ms since the epoch; command.Forever = until it is lifted
+	BannedUntil int64 `json:"banned_until,omitempty"` // likewise; a banned user does not become a member
 }
 
 func isHistoryHead(line []byte) bool {
@@ -124,6 +126,7 @@ func parseHistoryHead(line []byte, guests command.GuestAccess) (h HistoryHead, r
 		return h, nil, errors.New("room: a managed room has no owner; remove owner or managed")
 	}
 	settings := h.Room
+	settings.Name = calls.CleanRoomName(settings.Name)
 	if settings.Managed {
 		settings.State = cmp.Or(settings.State, "operators")
 	}
@@ -144,7 +147,13 @@ func parseHistoryLine(line []byte) (l HistoryLine, err error) {
 		return l, errors.New("a line must have exactly one of message, bytes, member and end")
 	case l.Member != nil && (!validRole(l.Member.Role) || l.Member.Role == command.RoleGuest):
 		return l, errors.New("role must be owner, operator or member")
+	case l.Member != nil:
+		bad := cmp.Or(calls.CheckTime("muted_until", l.Member.MutedUntil), calls.CheckTime("banned_until", l.Member.BannedUntil))
+		if bad != nil {
+			return l, bad
+		}
 	case l.Message != nil:
+		l.Message.Name = calls.CleanUserName(l.Message.Name)
 		return l, cmp.Or(l.Message.check(), l.Message.setData(), l.Message.setMeta())
 	}
 	return l, nil
@@ -156,8 +165,6 @@ func (m *HistoryMessage) check() error {
 		return errors.New("a message needs an id above 0, and ts in ms since the epoch")
 	case bad != nil:
 		return bad
-	case m.Name != "" && !auth.ValidDisplayName(m.Name):
-		return fmt.Errorf("name must be one line of at most %d characters", calls.MaxUserName)
 	case len(m.Mentions) > envelope.MaxMentions || len(m.Files) > command.MaxFiles:
 		return fmt.Errorf("a message has at most %d mentions and %d files", envelope.MaxMentions, command.MaxFiles)
 	}

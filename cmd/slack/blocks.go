@@ -13,11 +13,11 @@ import (
 type attachment struct {
 	Pretext    string  `json:"pretext"`
 	Author     string  `json:"author_name"`
-	AuthorLink string  `json:"author_link"`
+	AuthorLink address `json:"author_link"`
 	Title      string  `json:"title"`
-	TitleLink  string  `json:"title_link"`
+	TitleLink  address `json:"title_link"`
 	Text       string  `json:"text"`
-	ImageURL   string  `json:"image_url"`
+	ImageURL   address `json:"image_url"`
 	Footer     string  `json:"footer"`
 	Fallback   string  `json:"fallback"`
 	FromURL    string  `json:"from_url"`
@@ -39,9 +39,9 @@ type block struct {
 	Elements  []block     `json:"elements"`
 	Accessory *block      `json:"accessory"`
 	Rows      [][]block   `json:"rows"`
-	URL       string      `json:"url"`
-	TitleURL  string      `json:"title_url"`
-	ImageURL  string      `json:"image_url"`
+	URL       address     `json:"url"`
+	TitleURL  address     `json:"title_url"`
+	ImageURL  address     `json:"image_url"`
 	AltText   string      `json:"alt_text"`
 
 	Style     style  `json:"style"`
@@ -57,6 +57,15 @@ type block struct {
 	Range     string `json:"range"`
 	Fallback  string `json:"fallback"`
 	Value     string `json:"value"`
+}
+
+// address is a URL in a card or block. Slack escapes the ampersand in some of them.
+type address string
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (a *address) UnmarshalText(b []byte) error {
+	*a = address(strings.ReplaceAll(string(b), "&amp;", "&"))
+	return nil
 }
 
 // blockText is a string, a number, or an object with the field text.
@@ -106,7 +115,7 @@ func (l *layout) attachment(a *attachment) string {
 		l.Dropped["link previews"]++
 		return ""
 	}
-	lines := []string{l.markup(a.Pretext), link(a.AuthorLink, a.Author), link(a.TitleLink, l.markup(a.Title))}
+	lines := []string{l.markup(a.Pretext), link(string(a.AuthorLink), a.Author), link(string(a.TitleLink), l.markup(a.Title))}
 	body := []string{l.markup(a.Text)}
 	for _, f := range a.Fields {
 		title, value := l.markup(f.Title), l.markup(string(f.Value))
@@ -123,11 +132,11 @@ func (l *layout) attachment(a *attachment) string {
 }
 
 // withoutToken removes the token that an export adds to the addresses of Slack's files. It opens all of these files.
-func withoutToken(address string) string {
-	if base, query, _ := strings.Cut(address, "?"); strings.Contains(query, "t=xox") {
+func withoutToken(a address) string {
+	if base, query, _ := strings.Cut(string(a), "?"); strings.Contains(query, "t=xox") {
 		return base
 	}
-	return address
+	return string(a)
 }
 
 func (l *layout) blocks(all []block) string {
@@ -157,7 +166,7 @@ func (l *layout) block(b *block) string {
 			l.Dropped["controls and unknown parts of cards"]++
 			return ""
 		}
-		return link(b.URL, l.markup(string(b.Text)))
+		return link(string(b.URL), l.markup(string(b.Text)))
 	}
 	lines := []string{l.markup(string(b.Title)), l.markup(string(b.Text))}
 	for _, field := range b.Fields {

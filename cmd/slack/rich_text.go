@@ -141,9 +141,9 @@ func (l *layout) piece(b *block, isCode bool) string {
 	case label == "" && b.URL == "":
 		l.Dropped["unknown parts of rich text"]++
 	case isCode:
-		return cmp.Or(label, b.URL)
+		return cmp.Or(label, string(b.URL))
 	}
-	return link(b.URL, label)
+	return link(string(b.URL), label)
 }
 
 // mention converts a reference to a user, a channel or a group. Only the field text of the message has its label.

@@ -35,6 +35,15 @@ type HistoryMember struct {
 
 	// Read is the seq up to which the user has read; nil = all imported messages. From level 8 on.
 	Read *uint64 `cbor:"3,keyasint,omitempty"`
+
+	// As in Member, if the room does not know the user. From level 9 on.
+	Muted  int64 `cbor:"4,keyasint,omitempty"`
+	Banned int64 `cbor:"5,keyasint,omitempty"`
+}
+
+func (c *ImportHistory) hasNewerField(level int) bool {
+	isRestricted := func(m HistoryMember) bool { return m.Muted != 0 || m.Banned != 0 }
+	return level < since.ImportedBans && slices.ContainsFunc(c.Members, isRestricted)
 }
 
 // Apply checks the messages and members one by one.

@@ -127,4 +127,5 @@ const (
 	KeptRecords     = 9 // edit_window also guards a room, an account, and the files of a replaced message
 	Suspension      = 9 // a suspended namespace takes no writes of users
 	WaitingSettings = 9 // a shorter keep of a desk or retention of the backup waits
+	ImportedBans    = 9 // a history from another system has bans and mutes
 )

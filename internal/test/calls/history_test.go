@@ -236,3 +236,68 @@ func TestSearchIsNewestFirstInManyRooms(t *testing.T) {
 		}
 	})
 }
+
+func TestOlderFileIsNotDroppedInSilence(t *testing.T) {
+	asAdmin(t, func(t *testing.T, admin caller) {
+		file := func(ids ...int) string {
+			var lines []string
+			for _, id := range ids {
+				lines = append(lines, message(id, "ann", ""))
+			}
+			return history("private", append(lines, members, end)...)
+		}
+		admin.expect("POST /rooms/r/import", file(10, 11, 30, 31), `"added":4`)
+		for _, older := range []string{file(1, 2), file(20, 21), file(11, 20, 40)} {
+			admin.expect("POST /rooms/r/import", older, code("conflict"), "merge the files")
+		}
+		admin.expect("POST /rooms/r/import", file(30, 31, 40), `"skipped":2`, `"added":1`)
+		admin.expect("DELETE /rooms/r/messages/1", "")
+		admin.expect("DELETE /rooms/r/messages/5", "")
+		admin.expect("POST /rooms/r/import", file(10, 11, 30, 31, 40), `"skipped":5`, `"done":true`)
+		admin.expect("POST /rooms/r/import", file(20), code("conflict"))
+	})
+}
+
+func TestHistoryKeepsBansAndMutes(t *testing.T) {
+	const forever = `9007199254740991}}`
+	file := history("public", message(1, "ann", ""), members, `{"member":{"user":"troll","banned_until":`+forever,
+		`{"member":{"user":"loud","muted_until":`+forever, fmt.Sprintf(`{"member":{"user":"free","banned_until":%d}}`, past), end)
+	asAdmin(t, func(t *testing.T, admin caller) {
+		admin.expect("POST /rooms/r/import", file, `"done":true`)
+		admin.expect("GET /rooms/r/members", "", "loud", "free", "!troll")
+		admin.expect("GET /rooms/r/bans", "", "troll", "!free")
+		troll, loud := admin.as("troll"), admin.as("loud")
+		troll.expect("POST /rooms/r/messages", hello, code("banned"))
+		loud.expect("POST /rooms/r/messages", hello, code("muted"))
+		loud.expect("GET /rooms/r/messages", "", "old 1")
+
+		admin.expect("POST /rooms/r/unban", `{"user":"troll"}`)
+		admin.expect("POST /rooms/r/unmute", `{"user":"loud"}`)
+		admin.expect("POST /rooms/r/import", file, `"done":true`)
+		admin.expect("GET /rooms/r/bans", "", "!troll")
+		admin.expect("GET /rooms/r/members", "", "!troll")
+		loud.expect("POST /rooms/r/messages", hello, `"seq"`)
+	})
+}
+
+// Older nodes would take the muted user for an ordinary member.
+func TestImportedMutesFromLevel9(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		admin := caller{t: t, node: testcluster.Start(t, testcluster.Options{Level: 8})}.as("admin")
+		file := history("private", message(1, "ann", ""), `{"member":{"user":"loud","muted_until":9007199254740991}}`, end)
+		admin.expect("POST /rooms/r/import", file, `"code"`, "upgrade")
+		admin.as("loud").expect("POST /rooms/r/messages", hello, `"code"`)
+	})
+}
+
+func TestHistoryCleansNamesAsRoomPutDoes(t *testing.T) {
+	asAdmin(t, func(t *testing.T, admin caller) {
+		long := strings.Repeat("x", 300)
+		file := history(`private","name":"Red\nbike `+long, message(1, "ann", `,"name":"Ann\u202e `+long+`"`),
+			message(2, "bob", `,"name":" "`), members, end)
+		admin.expect("POST /rooms/r/import", file, `"added":2`)
+		admin.expect("GET /rooms/r", "", `"name":"Red bike xxx`)
+		admin.expect("GET /rooms/r/messages", "", `"name":"Ann xxx`, `!"name":" "`)
+	})
+}
