@@ -25,7 +25,7 @@ func TestEveryCommandOfANamespaceCanNameIt(t *testing.T) {
 			check(sub)
 		}
 	}
-	check(ROOT)
+	check(Program{}.newRootCommand())
 }
 
 func TestNamespaceFlagNamesTheTenant(t *testing.T) {
@@ -35,7 +35,7 @@ func TestNamespaceFlagNamesTheTenant(t *testing.T) {
 		_, _ = w.Write([]byte(`{"token":"t"}`))
 	}))
 	defer node.Close()
-	cmd := ROOT
+	cmd := Program{}.newRootCommand()
 	cmd.SetArgs([]string{"room", "delete", "r", "--namespace=acme", "--server", node.URL, "--user=a", "--password-stdin"})
 	cmd.SetIn(strings.NewReader("x\n"))
 	cmd.SetOut(t.Output())

@@ -96,9 +96,9 @@ func TestCardsAndRichTextBecomeMarkdown(t *testing.T) {
 			"Head\n**b**\n[Go](https://x.io)\nsmall\n[Plot](https://x.io/p)\n1 | 2",
 		},
 		{
-			`"text":"&gt; q","attachments":[{"title":"Order","title_link":"https://x.io","footer":"Shop",
+			`"text":"&gt; q","attachments":[{"title":"Order","title_link":"https://x.io?a&amp;b","footer":"Shop",
 			"fields":[{"title":"Sum","value":7},{"value":"paid"}]},{"fallback":"only"}]`,
-			"> q\n\n[Order](https://x.io)\nSum: 7\npaid\nShop\nonly",
+			"> q\n\n[Order](https://x.io?a&b)\nSum: 7\npaid\nShop\nonly",
 		},
 		{
 			rich(section(word + `,{"type":"emoji","name":"wave","unicode":"1f44b-1f3fc"},{"type":"emoji","name":"ours"},

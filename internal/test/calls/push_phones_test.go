@@ -231,3 +231,26 @@ func TestTagDependsOnTheClusterSecret(t *testing.T) {
 		})
 	}
 }
+
+func TestNewTenantGetsPushes(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		w, _ := newWorld(t)
+		mock := pushtest.NewFCM(t)
+		w.service, w.provider, w.tokenOf = mock.Server, "fcm", mock.Token
+		forAll := strings.Replace(mock.Element("fcm"), "name:", `namespace: "*", name:`, 1)
+		w.node = testcluster.Start(t, testcluster.Options{File: pushtest.ConfigFile(t, forAll, mock.Element("own"))})
+		w.call("admin", "PUT /namespaces/birch", `{}`)
+		w.call("birch/ann", "POST /rooms", `{"room":"team","members":["bob"]}`)
+
+		bob := caller{t: t, node: w.node}.as("birch/bob")
+		bob.expect("GET /me/push", "", `"providers":["fcm"]`)
+		bob.expect("PUT /me/devices/phone/push", `{"provider":"own","token":"a"}`, code("unsupported"), "push.providers")
+		bob.expect("PUT /me/devices/tablet/push", `{"provider":"of-a-webhook","token":"a"}`, `"set":true`)
+		w.setToken("birch/bob", w.tokenOf("bob"))
+		w.post("birch/ann", "team", hello)
+		if got := w.take(time.Second); len(got) != 1 || got[0].Payload.Namespace != "birch" {
+			t.Errorf("the pushes are %+v", got)
+		}
+	})
+}
