@@ -43,7 +43,8 @@ function receive(topic = '', payload = '') {
   if (kind === 'live') return user !== me && (payload ? typing.add(user) : typing.delete(user))
   const value = JSON.parse(payload)
   const error = id === 'error' ? value : value.error
-  if (area === 'me' && error && error.code !== 'not_found') find('#status').textContent = error.detail ?? error.title
+  const isNews = area === 'me' && error && (error.code !== 'not_found' || error.cid) // A new room has no history yet.
+  if (isNews) find('#status').textContent = error.detail ?? error.title
   if (area === 'users') return value.status === 'online' ? online.add(id) : online.delete(id)
   if (kind === 'occupancy') find('#present').textContent = `${value.users} here`
   if (kind === 'msg' && (value.type === 'edit' || value.type === 'delete')) loadHistory()

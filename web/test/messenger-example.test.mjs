@@ -97,3 +97,18 @@ test('the messenger of the manual works through an offline period and a restart 
   await shows(list(bob), ['lobby', '● ann'])
   assert.deepEqual(faults, [])
 })
+
+test('without a room, the messenger shows why a message was refused', async (t) => {
+  const node = await start({ set: ['rooms.auto_create=off'] })
+  t.after(() => node.stop())
+  const [origin, browser] = await Promise.all([serve(t, node.url), launch()])
+  t.after(() => browser.close())
+  const page = await browser.newPage()
+  await page.goto(origin)
+  await page.getByLabel('User', { exact: true }).fill('ann')
+  await page.getByLabel('Password').fill('x')
+  await page.getByRole('button', { name: 'Enter' }).click()
+  await page.getByLabel('Message', { exact: true }).fill('is anybody here')
+  await page.keyboard.press('Enter')
+  await page.getByRole('status').getByText(/no room/i).waitFor()
+})
