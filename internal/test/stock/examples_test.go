@@ -79,7 +79,7 @@ func TestBridgeOfTheManual(t *testing.T) {
 	bridge, admin := startPython(t, n, "start/migrate.md", "bridge.py"), webtest.Login(t, n.Web, "admin", "x")
 	sim.Eventually(t, "the bridge has subscribed", func() bool {
 		_, clients := admin.Send(t, "GET /clients?q=bridge", "")
-		return strings.Contains(string(clients), "chat/me/error")
+		return strings.Contains(string(clients), "chat/+")
 	})
 	reader := mqtttest.Dial(t, n.Addresses, mqtttest.Options{User: "bob"})
 	reader.Subscribe("chat/rooms/lobby/msg/text")
@@ -96,4 +96,37 @@ func TestBridgeOfTheManual(t *testing.T) {
 		}
 		bridge.kill()
 	}
+}
+
+// Without --dev a message creates no room, so the node refuses the copy.
+func TestBridgeKeepsARefusedMessage(t *testing.T) {
+	t.Parallel()
+	acl := filepath.Join(t.TempDir(), "acl")
+	if err := os.WriteFile(acl, []byte("pattern readwrite chat/+\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	n := process.Start(t, process.Build(t), t.TempDir(), "--set", "auth.acl_file="+acl, "--set", "rooms.auto_create=off")
+	bridge, admin := startPython(t, n, "start/migrate.md", "bridge.py"), webtest.Login(t, n.Web, "admin", "x")
+	awaitText := func(route, text string) {
+		sim.Eventually(t, route+" has "+text, func() bool {
+			_, body := admin.Send(t, route, "")
+			return strings.Contains(string(body), text)
+		})
+	}
+	create := func(room string) { admin.Send(t, "POST /rooms", fmt.Sprintf(`{"room":%q,"kind":"public"}`, room)) }
+	awaitText("GET /clients?q=bridge", "chat/+")
+	create("probe")
+	old := mqtttest.Dial(t, n.Addresses, mqtttest.Options{User: "ann"})
+	for _, name := range []string{"lobby", "로비", "probe"} {
+		old.Publish(mqtttest.Message("chat/"+name, "hello "+name, 1))
+	}
+	awaitText("GET /rooms/probe/messages", "hello probe")
+	bridge.kill()
+
+	korean := fmt.Sprintf("topic-%.8x", sha256.Sum256([]byte("로비")))
+	create("lobby")
+	create(korean)
+	startPython(t, n, "start/migrate.md", "bridge.py")
+	awaitText("GET /rooms/lobby/messages", "hello lobby")
+	awaitText("GET /rooms/"+korean+"/messages", "hello ")
 }
