@@ -128,7 +128,8 @@ func (t *tx) importReader(d *draft, h *ImportedHistory, c command.HistoryMember)
 	}
 	switch was := t.member(d, c.User); {
 	case !was.Known() && c.Banned != 0:
-		return t.importMember(d, &command.ImportMember{User: c.User, Member: command.Member{Banned: c.Banned, Muted: c.Muted}})
+		banned := command.Member{Banned: c.Banned, Muted: c.Muted}
+		return t.importMember(d, &command.ImportMember{User: c.User, Member: banned})
 	case !was.Known() && c.Role != "":
 		member := command.Member{Role: c.Role, Since: d.head.Seq, At: t.now, Muted: c.Muted}
 		if r := t.checkImportedMember(d, c.User, member); r.Outcome != command.Done {

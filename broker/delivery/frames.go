@@ -196,10 +196,12 @@ func (w *worker) sendShared(cur *cursor) bool {
 		return false
 	}
 	if cur.qos > 0 {
-		if c.fitWindow(); c.window.free() < len(p.starts) {
-			if c.takeAcks(); c.window.free() < len(p.starts) {
-				return false
-			}
+		c.fitWindow()
+		if c.window.free() < len(p.starts) {
+			c.takeAcks()
+		}
+		if c.window.free() < len(p.starts) {
+			return false
 		}
 		for i, at := range p.pids {
 			binary.BigEndian.PutUint16(p.bytes[at:], w.packetID(c, cur, w.entries[i].Seq))

@@ -90,7 +90,8 @@ func (r *room) countReader(cur *cursor) *stream {
 		s = &stream{Framing: framing}
 		r.streams[kind] = s
 	}
-	if s.readers++; s.audience == 0 {
+	s.readers++
+	if s.audience == 0 {
 		return nil
 	}
 	return s

@@ -70,10 +70,11 @@ func newAudience(t *testing.T) *audience {
 
 func (a *audience) join(version byte, query string, k storage.RoomKey) {
 	t, user, p := a.t, fmt.Sprint("reader", len(a.all)), new(pair)
-	web, err := mqtttest.DialWeb(t.Context(), a.url+query, func(_ context.Context, kind, address string) (net.Conn, error) {
+	dial := func(_ context.Context, kind, address string) (net.Conn, error) {
 		conn, err := net.Dial(kind, address)
 		return countedConn{conn, &a.wire}, err
-	}, true)
+	}
+	web, err := mqtttest.DialWeb(t.Context(), a.url+query, dial, true)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -128,7 +129,8 @@ func (a *audience) finish() float64 {
 	plain := 0
 	for i, p := range a.all {
 		got, want := p.got[0].Bytes(), p.got[1].Bytes()
-		if plain += len(want); !bytes.Equal(got, want) {
+		plain += len(want)
+		if !bytes.Equal(got, want) {
 			at := 0
 			for at < min(len(got), len(want)) && got[at] == want[at] {
 				at++

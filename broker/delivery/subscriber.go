@@ -345,7 +345,8 @@ func (c *Subscriber) Reply(answer frame.Publish) (fits bool) {
 // or its socket is full. It waits for the worker.
 func (c *Subscriber) SendSignal(payload []byte) (done bool) {
 	c.w.call(func() {
-		done = !c.detached && c.wants(topic.MeSignal) != nil && c.w.hasRoom(c) && c.w.sendMe(c, topic.MeSignal, payload) == sent
+		done = !c.detached && c.wants(topic.MeSignal) != nil && c.w.hasRoom(c) &&
+			c.w.sendMe(c, topic.MeSignal, payload) == sent
 	})
 	return done
 }

@@ -76,7 +76,7 @@ func TestCompressedMessages(t *testing.T) {
 		{"final block", [][]byte{whole(final, []byte{0}), whole(final)}, "HelloHello", nil},
 		{"block behind a final one", [][]byte{whole(final, hello)}, "HelloHello", nil},
 		{"empty", [][]byte{whole([]byte{0}), whole(), whole(hello)}, "Hello", nil},
-		{"fragments", [][]byte{frame(0x42, hello[:3]), frame(0x89, nil), frame(0, hello[3:]), frame(0x80, nil)}, "Hello", nil},
+		{"pieces", [][]byte{frame(0x42, hello[:3]), frame(0x89, nil), frame(0, hello[3:]), frame(0x80, nil)}, "Hello", nil},
 		{"between plain ones", [][]byte{frame(0x82, []byte("a")), whole(hello), frame(0x82, []byte("b"))}, "aHellob", nil},
 		{"before a close frame", [][]byte{whole(hello), frame(0x88, nil), whole(hello)}, "Hello", nil},
 		{"long", [][]byte{whole(deflateMessage(6, long)), whole(deflateMessage(0, long))}, string(long) + string(long), nil},

@@ -81,9 +81,8 @@ func (z *inflater) free() {
 func (z *inflater) run(pause func(struct{}) bool) {
 	z.pause = pause
 	for z.err == nil && z.awaitInput() {
-		if z.err = z.reader.(flate.Resetter).Reset(z, nil); z.err == nil {
-			_, z.err = z.reader.(io.WriterTo).WriteTo(z)
-		}
+		_ = z.reader.(flate.Resetter).Reset(z, nil) // never fails
+		_, z.err = z.reader.(io.WriterTo).WriteTo(z)
 	}
 }
 

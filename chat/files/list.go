@@ -80,7 +80,7 @@ type FileQuota struct {
 	Used    int64 `json:"used" doc:"bytes that your files count for"`
 	Quota   int64 `json:"quota" doc:"bytes that they may count for; 0 = no limit"`
 
-	NamespaceLeft *int64 `json:"namespace_left,omitempty" doc:"bytes that are left of the namespace's max_file_bytes, if it has one"`
+	NamespaceLeft *int64 `json:"namespace_left,omitempty" doc:"bytes left of the namespace's limit, if it has one"`
 }
 
 // Quota returns the limits of the caller's uploads.

@@ -45,8 +45,8 @@ func StrictJSON(b []byte, into any) error {
 	return decodeInSteps(b, into)
 }
 
-// decodeInSteps is StrictJSON for input that one pass has refused. It names the fault, and accepts duplicate keys within
-// data that callers define themselves. It takes three times as long.
+// decodeInSteps is StrictJSON for input that one pass has refused. It names the fault, and accepts duplicate keys
+// within data that callers define themselves. It takes three times as long.
 func decodeInSteps(b []byte, into any) error {
 	d := json.NewDecoder(bytes.NewReader(bytes.TrimSpace(b)))
 	d.DisallowUnknownFields()

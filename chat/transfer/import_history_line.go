@@ -148,7 +148,8 @@ func parseHistoryLine(line []byte) (l HistoryLine, err error) {
 	case l.Member != nil && (!validRole(l.Member.Role) || l.Member.Role == command.RoleGuest):
 		return l, errors.New("role must be owner, operator or member")
 	case l.Member != nil:
-		bad := cmp.Or(calls.CheckTime("muted_until", l.Member.MutedUntil), calls.CheckTime("banned_until", l.Member.BannedUntil))
+		bad := cmp.Or(calls.CheckTime("muted_until", l.Member.MutedUntil),
+			calls.CheckTime("banned_until", l.Member.BannedUntil))
 		if bad != nil {
 			return l, bad
 		}

@@ -115,7 +115,9 @@ func (l *layout) attachment(a *attachment) string {
 		l.Dropped["link previews"]++
 		return ""
 	}
-	lines := []string{l.markup(a.Pretext), link(string(a.AuthorLink), a.Author), link(string(a.TitleLink), l.markup(a.Title))}
+	lines := []string{
+		l.markup(a.Pretext), link(string(a.AuthorLink), a.Author), link(string(a.TitleLink), l.markup(a.Title)),
+	}
 	body := []string{l.markup(a.Text)}
 	for _, f := range a.Fields {
 		title, value := l.markup(f.Title), l.markup(string(f.Value))

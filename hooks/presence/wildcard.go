@@ -83,5 +83,5 @@ func (v Visibility) peersOf(ns, user string) (peers []string, err error) {
 	return peers[:min(len(peers), maxKnown)], nil
 }
 
-// peersPage is how many rooms peersOf reads first; later pages double. The rooms after the direct ones are read in vain.
+// peersPage is how many rooms peersOf reads first; later pages double. Rooms after the direct ones are read in vain.
 const peersPage = 32

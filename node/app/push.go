@@ -6,6 +6,7 @@ import (
 	"github.com/madang-chat/madang/chat/push"
 	"github.com/madang-chat/madang/chat/push/provider"
 	"github.com/madang-chat/madang/node/config"
+	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
 

@@ -1,5 +1,11 @@
 package command
 
+import (
+	"slices"
+
+	"github.com/madang-chat/madang/storage/since"
+)
+
 // ImportHistory adds messages of another system to a room. They have rising ids, and the log keeps the last one. So an
 // import can resume, and a newer export adds only newer messages. The room is closed until the first End.
 //

@@ -24,11 +24,15 @@ func TestKeyHasARateOfItsOwn(t *testing.T) {
 		}
 		s.expect("PUT /rooms/guild", `{"members":[{"user":"ann"}]}`)
 		n, refusal := untilRefusal(func(int) string { return s.ask("POST /rooms/guild/messages", hello, "Madang-As: ann") })
-		if expectTexts(t, "as a user", refusal, "limits.messages_per_second"); n > 12 {
+		expectTexts(t, "as a user", refusal, "limits.messages_per_second")
+		if n > 12 {
 			t.Errorf("the key has written %d times as a user", n)
 		}
-		n, refusal = untilRefusal(func(n int) string { return s.ask("POST /rooms/guild/invite", fmt.Sprintf(`{"user":"u%d"}`, n)) })
-		if expectTexts(t, "the key", refusal, "An API key", "limits.key_messages_per_second"); n < 39 {
+		n, refusal = untilRefusal(func(n int) string {
+			return s.ask("POST /rooms/guild/invite", fmt.Sprintf(`{"user":"u%d"}`, n))
+		})
+		expectTexts(t, "the key", refusal, "An API key", "limits.key_messages_per_second")
+		if n < 39 {
 			t.Errorf("the key is refused after %d writes", n)
 		}
 	})

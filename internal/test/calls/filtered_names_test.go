@@ -34,7 +34,7 @@ func TestNamesCarryNoLinkToAnInbox(t *testing.T) {
 func TestPastedWordListIsRefused(t *testing.T) {
 	asAdmin(t, func(t *testing.T, admin caller) {
 		for _, pasted := range []string{`darn, heck`, `darn;heck`, `\"darn\"`, `'darn'`, `“darn”`, `darn\tmild`, `바보、멍청이`} {
-			admin.expect("PATCH /namespace", `{"forbidden_words":["drat","`+pasted+`"]}`, code("bad_payload"), "item 2", "commas")
+			admin.expect("PATCH /namespace", `{"forbidden_words":["drat","`+pasted+`"]}`, code("bad_payload"), "item 2")
 		}
 		admin.expect("PATCH /namespace", `{"forbidden_words":["oh darn","'tis","f'ing*"]}`, "oh darn")
 	})

@@ -3,15 +3,18 @@ package calls
 import (
 	"crypto/sha256"
 	"encoding/base64"
+	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/sim"
+	"github.com/madang-chat/madang/internal/test/testcluster"
 	"github.com/madang-chat/madang/internal/test/webtest"
 )
 
@@ -261,7 +264,8 @@ func TestOlderFileIsNotDroppedInSilence(t *testing.T) {
 func TestHistoryKeepsBansAndMutes(t *testing.T) {
 	const forever = `9007199254740991}}`
 	file := history("public", message(1, "ann", ""), members, `{"member":{"user":"troll","banned_until":`+forever,
-		`{"member":{"user":"loud","muted_until":`+forever, fmt.Sprintf(`{"member":{"user":"free","banned_until":%d}}`, past), end)
+		`{"member":{"user":"loud","muted_until":`+forever,
+		fmt.Sprintf(`{"member":{"user":"free","banned_until":%d}}`, past), end)
 	asAdmin(t, func(t *testing.T, admin caller) {
 		admin.expect("POST /rooms/r/import", file, `"done":true`)
 		admin.expect("GET /rooms/r/members", "", "loud", "free", "!troll")

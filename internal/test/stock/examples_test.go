@@ -3,6 +3,7 @@
 package stock
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"net"
 	"os"

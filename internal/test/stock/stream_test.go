@@ -38,7 +38,8 @@ const streamExport = `{"channel":{"cid":"messaging:team","name":"Team\nchat"},"m
 {"id":"3","type":"regular","created_at":"2025-03-01T10:00:03Z","user":{"id":"ann"},
  "shared_location":{"latitude":37.5,"longitude":127},
  "poll":{"name":"Lunch?","options":[{"id":"a","text":"Soup"}],"vote_counts_by_option":{"a":2}}},
-{"id":"4","type":"regular","created_at":"2025-03-01T10:00:04Z","user":{"id":"shadowed"},"text":"spam","shadowed":true}]}`
+{"id":"4","type":"regular","created_at":"2025-03-01T10:00:04Z","user":{"id":"shadowed"},
+ "text":"spam","shadowed":true}]}`
 
 func TestConverterForStream(t *testing.T) {
 	t.Parallel()
@@ -58,7 +59,8 @@ func TestConverterForStream(t *testing.T) {
 	if err != nil {
 		t.Fatal(err, report.String())
 	}
-	expect("the report", report.Bytes(), "link previews: 1", "only counts: 11", "could see: 1", "invitation: 2", "title: 1")
+	expect("the report", report.Bytes(), "link previews: 1", "only counts: 11", "could see: 1",
+		"invitation: 2", "title: 1")
 
 	n := process.Start(t, process.Build(t), t.TempDir())
 	admin := webtest.Login(t, n.Web, "admin", "x")
