@@ -221,6 +221,7 @@ FileQuota = TypedDict("FileQuota", {
     "max_size": int,  # bytes of the largest file; 0 = no limit
     "quota": int,  # bytes that they may count for; 0 = no limit
     "used": int,  # bytes that your files count for
+    "namespace_left": NotRequired[int],  # bytes left of the namespace's limit, if it has one
 })
 
 EntryAnswersLast = TypedDict("EntryAnswersLast", {

@@ -3315,6 +3315,8 @@ export interface FileQuota {
   enabled: boolean
   /** bytes of the largest file; 0 = no limit */
   max_size: number
+  /** bytes left of the namespace's limit, if it has one */
+  namespace_left?: number
   /** bytes that they may count for; 0 = no limit */
   quota: number
   /** bytes that your files count for */

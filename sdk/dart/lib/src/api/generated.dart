@@ -1251,7 +1251,7 @@ final class FileProgress {
 }
 
 final class FileQuota {
-  const FileQuota({this.enabled = false, this.maxSize = 0, this.quota = 0, this.used = 0});
+  const FileQuota({this.enabled = false, this.maxSize = 0, this.quota = 0, this.used = 0, this.namespaceLeft});
 
   factory FileQuota.fromJson(Object? json) {
     final fields = j.read<j.JsonObject>(json);
@@ -1260,6 +1260,7 @@ final class FileQuota {
       maxSize: j.optional(j.read<int>, fields['max_size']) ?? 0,
       quota: j.optional(j.read<int>, fields['quota']) ?? 0,
       used: j.optional(j.read<int>, fields['used']) ?? 0,
+      namespaceLeft: j.optional(j.read<int>, fields['namespace_left']),
     );
   }
 
@@ -1271,8 +1272,10 @@ final class FileQuota {
   final int quota;
   /// bytes that your files count for
   final int used;
+  /// bytes left of the namespace's limit, if it has one
+  final int? namespaceLeft;
 
-  Map<String, Object?> toJson() => {'enabled': enabled, 'max_size': maxSize, 'quota': quota, 'used': used};
+  Map<String, Object?> toJson() => {'enabled': enabled, 'max_size': maxSize, 'quota': quota, 'used': used, 'namespace_left': ?namespaceLeft};
 }
 
 final class EntryAnswersLast {

@@ -1521,12 +1521,15 @@ extension API {
         public var quota: Int
         /// bytes that your files count for
         public var used: Int
+        /// bytes left of the namespace's limit, if it has one
+        public var namespaceLeft: Int?
 
-        public init(enabled: Bool = false, maxSize: Int = 0, quota: Int = 0, used: Int = 0) {
+        public init(enabled: Bool = false, maxSize: Int = 0, quota: Int = 0, used: Int = 0, namespaceLeft: Int? = nil) {
             self.enabled = enabled
             self.maxSize = maxSize
             self.quota = quota
             self.used = used
+            self.namespaceLeft = namespaceLeft
         }
 
         public init(from decoder: any Decoder) throws {
@@ -1535,10 +1538,11 @@ extension API {
             self.maxSize = try fields.value("max_size", Int.self) ?? 0
             self.quota = try fields.value("quota", Int.self) ?? 0
             self.used = try fields.value("used", Int.self) ?? 0
+            self.namespaceLeft = try fields.value("namespace_left", Int.self)
         }
 
         public func encode(to encoder: any Encoder) throws {
-            try (["enabled": enabled, "max_size": maxSize, "quota": quota, "used": used] as Fields).encode(to: encoder)
+            try (["enabled": enabled, "max_size": maxSize, "quota": quota, "used": used, "namespace_left": namespaceLeft] as Fields).encode(to: encoder)
         }
     }
 

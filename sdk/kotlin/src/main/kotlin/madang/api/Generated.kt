@@ -836,6 +836,8 @@ data class FileQuota(
     val quota: Long = 0,
     /** bytes that your files count for */
     val used: Long = 0,
+    /** bytes left of the namespace's limit, if it has one */
+    @SerialName("namespace_left") val namespaceLeft: Long? = null,
 )
 
 @Serializable
