@@ -15,8 +15,8 @@ import (
 const (
 	streamReaders = 32 // on one worker; for fewer, compressing would cost more than a tenth of the sends
 
-	// A restart costs each reader about as many bytes as a few plain entries do. So it is due when the readers have
-	// missed restartMisses entries on average, and after restartEntries if anybody has missed one.
+	// A restart costs each reader about as many bytes as a few plain entries do. A stream restarts when its readers
+	// have missed restartMisses entries on average, or after restartEntries if any reader has missed one.
 	restartMisses  = 3
 	restartEntries = 128
 )
@@ -34,8 +34,8 @@ type stream struct {
 	audience int // readers in the previous lap; 0 = they are only being counted
 	readers  int // in this lap so far
 
-	blocks  []streamBlock // that a cursor may still lack
-	next    uint64        // seq behind the newest block
+	blocks  []streamBlock // that some cursor has not received
+	next    uint64        // first seq after the newest block
 	entries int           // since the restart
 	missed  int           // entries that readers got as plain packets since the restart
 

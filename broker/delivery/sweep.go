@@ -27,10 +27,10 @@ func (w *worker) beginSweep(r *room) {
 // beginLap starts a lap at the first cursor. It returns false during a rest, and if no entry has arrived since the
 // previous lap began.
 func (w *worker) beginLap(r *room) bool {
+	r.trimStreams()
 	if w.keepResting(r) {
 		return false
 	}
-	r.trimStreams()
 	head := w.checkedHead(r)
 	r.sweeping = head > r.lapHead
 	r.sweepSince, r.grownAt = r.grownAt, 0

@@ -71,11 +71,14 @@ func (c *Conn) framePendingLocked() {
 	}
 }
 
-// cutFramedLocked removes the frames that wait, up to the first packet that is still to be compressed.
+// cutFramedLocked removes about sealBatch bytes of the frames that wait, up to the first packet that is still to be
+// compressed. They may end within a frame, since all other frames are queued behind them.
 func (c *Conn) cutFramedLocked() (frames queue) {
-	c.framePendingLocked() // so that they share a send and a TLS record
+	if c.pending.n <= sealBatch {
+		c.framePendingLocked() // so that they share a send and a TLS record
+	}
 	framed := &c.ws.framed
-	for framed.head != nil && !framed.head.mustDeflate {
+	for framed.head != nil && !framed.head.mustDeflate && frames.n < sealBatch {
 		some := framed.cut(1)
 		frames.take(&some)
 	}

@@ -298,7 +298,7 @@ func (c *Conn) fill() (bool, error) {
 	}
 }
 
-// cutBatchLocked removes the next bytes from the queue, usually about sealBatch. On WebSocket it returns whole frames.
+// cutBatchLocked removes the next bytes from the queue, usually about sealBatch. On WebSocket it returns frames.
 // The caller holds wmu and mu.
 func (c *Conn) cutBatchLocked() queue {
 	switch {

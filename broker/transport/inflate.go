@@ -3,14 +3,15 @@ package transport
 import (
 	"fmt"
 	"net"
+	"os"
 	"time"
 
 	"github.com/madang-chat/madang/internal/clock"
 )
 
 const (
-	// A compressed byte can stand for 1,000 bytes of packets. Output up to freeRatio, which chat does not reach, needs
-	// no permission. Beyond it, all clients of a handler share excessPerSecond.
+	// A compressed byte can stand for 1,000 bytes of packets. Output up to freeRatio times the input, which chat
+	// does not reach, is not rate-limited. Beyond it, all clients of a handler share excessPerSecond.
 	freeRatio       = 16
 	excessPerSecond = 8 << 20
 	maxCredit       = freeRatio * (32 << 10) // the flate reader may hold back the output of 32 KiB of input
@@ -56,6 +57,9 @@ func (c *Conn) readInflated(p []byte) (n int, err error) {
 	if c.ws.credit < 0 {
 		time.Sleep(c.host.excess.ReserveN(clock.Now(), int(-c.ws.credit)).DelayFrom(clock.Now()))
 		c.ws.credit = 0
+		if c.isInterrupted() { // a stopping node must not wait for the rest
+			return 0, os.ErrDeadlineExceeded
+		}
 	}
 	if !c.open.Load() {
 		return 0, net.ErrClosed

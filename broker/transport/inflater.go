@@ -14,7 +14,7 @@ const messageTail = flushMark + "\x01" + flushMark
 
 var errStopped = errors.New("the inflater was stopped")
 
-// inflater inflates a WebSocket message while its bytes arrive, in 50 KiB of memory regardless of the message's size.
+// inflater inflates a WebSocket message while its bytes arrive, in 85 KiB of memory regardless of the message's size.
 //
 // A flate reader cannot continue after its input has run out. So it runs as a coroutine, which pauses when it needs
 // more input or has output.

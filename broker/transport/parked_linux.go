@@ -63,6 +63,9 @@ func (c *Conn) idle(r *PacketReader) bool {
 // isParked reports whether the poller waits for the client's bytes.
 func (c *Conn) isParked() bool { return c.desc != nil && c.desc.isParked() }
 
+// isInterrupted reports whether the connection is closed, or its read deadline has passed.
+func (c *Conn) isInterrupted() bool { return c.desc != nil && c.desc.isInterrupted() }
+
 // readable implements parkOwner.
 func (c *Conn) readable(buf []byte) {
 	defer func() {

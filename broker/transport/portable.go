@@ -47,6 +47,7 @@ type parking struct{}
 func (*Conn) parkFor(Handler) bool    { return false }
 func (*Conn) idle(*PacketReader) bool { return false }
 func (*Conn) isParked() bool          { return false }
+func (*Conn) isInterrupted() bool     { return false }
 func (*Conn) awaitBytes()             {}
 
 // AwaitFirst returns false, since connections cannot be parked.

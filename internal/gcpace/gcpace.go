@@ -25,7 +25,7 @@ import (
 
 const (
 	defaultPercent = 100      // GOGC
-	busyPercent    = 45       // GOGC of a large heap while no early collections keep its garbage lower
+	busyPercent    = 45       // GOGC of a large heap in a crowd, or at a high rate of allocation
 	largeHeap      = 64 << 20 // live bytes
 
 	scanRate   = 25 << 20 // bytes a second that collections should scan at most; about a twentieth of a core
@@ -37,8 +37,8 @@ const (
 	crowdTime = time.Minute
 )
 
-// Run decides once a second whether to collect, until ctx ends. It does nothing if the environment or the program has
-// set GOGC.
+// Run decides once a second whether to collect or to use busyPercent, until ctx ends. It does nothing if the
+// environment or the program has set GOGC.
 //
 // strain rises while the node is too busy for its clients. Run starts no collection for a minute after it has risen,
 // since the clients need the processor time.
