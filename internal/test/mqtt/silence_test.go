@@ -51,7 +51,7 @@ func TestStalledConnectionIsCutAndComesBack(t *testing.T) {
 			slow := mqtttest.Dial(t, n.At(), o)
 			slow.Subscribe(chat.MsgFilter(room))
 			slow.Pause()
-			alice := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "alice", ClientID: as.String()})
+			alice := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "alice"}) // inflating her text would take time
 			before := n.Metric("madang_stalled_closed_total")
 			text := strings.Repeat("x", 60<<10)
 			const total = 200

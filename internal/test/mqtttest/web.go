@@ -2,6 +2,7 @@ package mqtttest
 
 import (
 	"context"
+	"crypto/tls"
 	"net"
 	"net/http"
 
@@ -16,6 +17,12 @@ func DialWeb(
 	c := new(webConn)
 	transport := &http.Transport{DialContext: func(ctx context.Context, kind, address string) (_ net.Conn, err error) {
 		c.Conn, err = dial(ctx, kind, address)
+		// Otherwise net/http would wait for the handshake on a mutex, which stops simulated time.
+		if secure, ok := c.Conn.(*tls.Conn); ok {
+			if err = secure.HandshakeContext(ctx); err != nil {
+				_ = secure.Close()
+			}
+		}
 		return c.Conn, err
 	}}
 	defer transport.CloseIdleConnections()
