@@ -130,7 +130,8 @@ func (a *API) caller(r *http.Request, op *huma.Operation) (auth.Identity, error)
 	}
 	id, err := a.bearer(r, headers)
 	// The operator manages a namespace from outside, also before it exists and while it is suspended.
-	isFromOutside := len(as) == 0 && strings.Join(ns, ",") == r.PathValue("namespace") && auth.IsOperator(id)
+	inPath := r.PathValue("namespace")
+	isFromOutside := inPath != "" && strings.Join(ns, ",") == inPath && len(as) == 0 && auth.IsOperator(id)
 	if err == nil && len(ns) > 0 && !isFromOutside {
 		row := a.cfg.Table.Find(op.OperationID)
 		id.IsOperatorCall = row != nil && row.Has(rpc.ForOperator)

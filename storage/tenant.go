@@ -102,7 +102,7 @@ func (l Tenant) CheckUsers(u Usage, further int64) command.Result {
 	if l.MaxUsers == 0 || further == 0 || u.Users+further <= l.MaxUsers {
 		return command.Result{}
 	}
-	const detail = "the namespace has %d users, and %d more would exceed its limit max_users of %d; " +
+	const detail = "the namespace has %d users, and would get %d more, but its limit max_users is %d; " +
 		"add fewer, delete users, or ask the operator to raise it"
 	return command.Result{Outcome: command.Limit, Detail: fmt.Sprintf(detail, u.Users, further, l.MaxUsers)}
 }

@@ -82,13 +82,13 @@ type RoomsPage struct {
 }
 
 // RoomsList returns the rooms of which the caller is a member, or the public rooms. Guests are members of no room.
-// An API key gets all rooms.
+// An API key without rooms of its own gets all rooms.
 func (c *Calls) RoomsList(_ context.Context, id auth.Identity, in RoomsListInput) (RoomsPage, error) {
 	limit, err := rpc.PageLimit(in.Limit, defaultRooms, maxRooms)
 	if err != nil {
 		return RoomsPage{}, err
 	}
-	isOfKey := id.Service && !in.Public
+	isOfKey := !in.Public && c.isKeyWithoutRooms(id)
 	if isOfKey && in.Sort == sortNewest {
 		return RoomsPage{}, refuseOwnRoomsOfKey("leave out sort to list all rooms")
 	}
@@ -130,10 +130,20 @@ func (c *Calls) RoomsList(_ context.Context, id auth.Identity, in RoomsListInput
 	return page, nil
 }
 
+// isKeyWithoutRooms reports whether the caller is an API key that has neither created nor joined a room, as most have
+// not. After a failed read it is false, and the call itself reports the failure.
+func (c *Calls) isKeyWithoutRooms(id auth.Identity) bool {
+	if !id.Service {
+		return false
+	}
+	rooms, err := c.cfg.Store.UserRooms(id.Namespace, id.User, "", 1)
+	return err == nil && len(rooms) == 0
+}
+
 // refuseOwnRoomsOfKey refuses a call about the caller's rooms. otherwise says what a key can ask instead.
 func refuseOwnRoomsOfKey(otherwise string) error {
 	return problem.New(problem.BadPayload,
-		"An API key is a member of no room; %s, or make the call for a user with the header Madang-As.", otherwise)
+		"This API key is a member of no room; %s, or make the call for a user with the header Madang-As.", otherwise)
 }
 
 // RoomSearchInput are the params of RoomSearch.

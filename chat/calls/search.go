@@ -90,7 +90,7 @@ func (in *SearchInput) position() (p searchPosition, err error) {
 	if err == nil {
 		err = rpc.StrictJSON(b, &p)
 	}
-	if err != nil || p.For != in.hash() {
+	if err != nil || p.For != in.hash() || (p.TS == 0 && p.Pos != 0) {
 		return p, problem.New(problem.BadPayload, "cursor must be the \"next\" of a page of the same search.")
 	}
 	return p, nil
@@ -146,7 +146,7 @@ func (c *Calls) Search(_ context.Context, id auth.Identity, in SearchInput) (Fou
 	if !guest.AllowsRooms(id) {
 		return Found{}, problem.New(problem.GuestReadOnly, "Guests have no rooms; name the room to search in.")
 	}
-	if id.Service && !in.Desk {
+	if !in.Desk && c.isKeyWithoutRooms(id) {
 		return Found{}, refuseOwnRoomsOfKey("name the room to search in")
 	}
 	if in.Desk {

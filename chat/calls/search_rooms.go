@@ -10,7 +10,7 @@ import (
 
 const (
 	fetched     = 4    // matches of a room that are searched at once while rooms are merged
-	fundedRooms = 1000 // rooms for which a page gets more work
+	fundedRooms = 1000 // max rooms that add to a page's work
 )
 
 // mergeWork returns the work for a page over a number of rooms. No match can be returned before every room has been
@@ -18,7 +18,7 @@ const (
 func mergeWork(rooms int) int { return SearchWork + min(rooms, fundedRooms)*search.BlockEntries }
 
 // searchOrder orders the entries of all rooms by their time. An imported entry has an old time and a new position.
-// Within a room, neither of the two ever falls.
+// Within a room, TS and Pos never decrease.
 type searchOrder struct {
 	TS  int64  `json:"t,omitempty"`
 	Pos uint64 `json:"p,omitempty"`

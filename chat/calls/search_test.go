@@ -125,7 +125,7 @@ func TestSearchCursorOpensNothing(t *testing.T) {
 	r.must("carol", "room.join", `{"room":"pub"}`)
 	in := SearchInput{Query: "dinner"}
 	for _, p := range []searchPosition{
-		{Pos: 1 << 60},
+		{TS: 1, Pos: 1 << 60},
 		{TS: 1 << 60},
 		{TS: -1, Pos: 1},
 		{Seq: 99},

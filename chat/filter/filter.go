@@ -24,8 +24,8 @@ type Filter struct {
 	reach   int // code points of the longest item
 }
 
-// New returns the filter for the lists. A forbidden word within an allowed one stays. New ignores items that CheckWord or
-// CheckHost refuse.
+// New returns the filter for the lists. A forbidden word within an allowed one stays. New ignores empty and overlong
+// words, and hosts that CheckHost refuses.
 func New(words, links []string, allowed ...string) *Filter {
 	return &Filter{words: newWordList(words), allowed: newWordList(allowed), links: newHostSet(links), reach: reachOf(words, links, allowed)}
 }

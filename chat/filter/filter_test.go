@@ -110,7 +110,7 @@ func FuzzMask(f *testing.F) {
 		want := false
 		for _, word := range withStraightApostrophes(words) {
 			pattern, _ := patternOf(word)
-			want = want || CheckWord(word) == nil && strings.Contains(spelled(symbols), spelled(pattern))
+			want = want || (checkLength(word) == nil && strings.Contains(spelled(symbols), spelled(pattern)))
 		}
 		mayBeReordered := strings.ContainsFunc(s, isDirectionControl)
 		if _, found := New(words, nil).Mask(s); found != want && (want || !mayBeReordered) {

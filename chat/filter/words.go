@@ -59,13 +59,18 @@ var pastedList = regexp.MustCompile(`[,;\t\n，、；،]|^["'“„‘«].*["'�
 
 // CheckWord returns why a text cannot be a forbidden word, or nil.
 func CheckWord(word string) error {
+	if pastedList.MatchString(word) {
+		return errors.New("give each word or phrase as an item of its own, without commas, quotes or further columns")
+	}
+	return checkLength(word)
+}
+
+func checkLength(word string) error {
 	switch _, length := patternOf(word); {
 	case length == 0:
 		return errors.New("a word must have a visible character other than *")
 	case length > maxWord:
 		return fmt.Errorf("a word must have at most %d characters", maxWord)
-	case pastedList.MatchString(word):
-		return errors.New("give each word or phrase as an item of its own, without commas, quotes or further columns")
 	}
 	return nil
 }

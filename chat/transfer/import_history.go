@@ -152,15 +152,15 @@ func (h *historyImport) addMessage(m *HistoryMessage, size int) error {
 	return h.nextFile()
 }
 
-// refuseOlder refuses a message that belongs before the last imported one, unless an earlier import has had it.
+// refuseOlder refuses a message that belongs before the last imported one, unless an earlier import stored it.
 func (h *historyImport) refuseOlder(id HistoryID) error {
 	if err := h.index.load(); err != nil {
 		return h.service.calls.StoreError(err)
 	}
-	if h.index.mayHaveHad(id) {
+	if h.index.accountFor(id) {
 		return nil
 	}
-	return problem.New(problem.Conflict, "the room has newer messages but not message %d, and only grows at its end; "+
+	return problem.New(problem.Conflict, "the room has newer messages but not message %d, and an import can only append; "+
 		"merge the files in the order of their ids, delete the room, and import the merged file", id)
 }
 

@@ -26,6 +26,7 @@ type historyIndex struct {
 	earlier, added []importedSeq // ascending by id
 	written        []writtenSeq  // the loaded messages that were written in Madang, ascending
 	removed        []uint64      // seqs of the loaded messages that are gone, ascending; 0 stands for all trimmed ones
+	accounted      int           // the elements of removed below this index stand for earlier ids of the file
 	departed       map[string]bool
 	pardoned       map[string]bool // a ban or mute was lifted in Madang
 	hasOwnTexts    bool            // a loaded message or edit was written in Madang
@@ -58,9 +59,9 @@ func (x *historyIndex) seqOf(id HistoryID) (seq uint64, err error) {
 	return seq, err
 }
 
-// mayHaveHad reports whether an earlier import has stored a message. A removed message has lost its id, so it stands
-// for any id between those of its neighbours. The index must be loaded.
-func (x *historyIndex) mayHaveHad(id HistoryID) bool {
+// accountFor reports whether an earlier import has stored a message. A removed message has lost its id, so it stands
+// for one id between those of its neighbours. The index must be loaded.
+func (x *historyIndex) accountFor(id HistoryID) bool {
 	i := sort.Search(len(x.earlier), func(i int) bool { return x.earlier[i].id >= id })
 	from, to := uint64(0), uint64(math.MaxUint64)
 	if i > 0 {
@@ -73,7 +74,14 @@ func (x *historyIndex) mayHaveHad(id HistoryID) bool {
 		}
 	}
 	j, _ := slices.BinarySearch(x.removed, from)
-	return j < len(x.removed) && x.removed[j] < to
+	j = max(j, x.accounted)
+	if j == len(x.removed) || x.removed[j] >= to {
+		return false
+	}
+	if x.removed[j] != 0 {
+		x.accounted = j + 1
+	}
+	return true
 }
 
 // seqUpTo returns the seq of the newest message whose id is at most id, or 0. The index must be loaded.

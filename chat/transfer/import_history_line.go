@@ -147,6 +147,8 @@ func parseHistoryLine(line []byte) (l HistoryLine, err error) {
 		return l, errors.New("a line must have exactly one of message, bytes, member and end")
 	case l.Member != nil && (!validRole(l.Member.Role) || l.Member.Role == command.RoleGuest):
 		return l, errors.New("role must be owner, operator or member")
+	case l.Member != nil && min(l.Member.MutedUntil, l.Member.BannedUntil) < 0:
+		return l, fmt.Errorf("muted_until and banned_until must be times in ms, or %d for no end", int64(command.Forever))
 	case l.Member != nil:
 		bad := cmp.Or(calls.CheckTime("muted_until", l.Member.MutedUntil),
 			calls.CheckTime("banned_until", l.Member.BannedUntil))

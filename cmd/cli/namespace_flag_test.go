@@ -36,10 +36,25 @@ func TestNamespaceFlagNamesTheTenant(t *testing.T) {
 	}))
 	defer node.Close()
 	cmd := Program{}.newRootCommand()
-	cmd.SetArgs([]string{"room", "delete", "r", "--namespace=acme", "--server", node.URL, "--user=a", "--password-stdin"})
+	cmd.SetArgs([]string{"room", "del", "r", "--namespace=acme", "--server", node.URL, "--user=a", "--password-stdin"})
 	cmd.SetIn(strings.NewReader("x\n"))
 	cmd.SetOut(t.Output())
 	if err := cmd.ExecuteContext(t.Context()); err != nil || !slices.Equal(got, []string{"", "acme"}) {
 		t.Errorf("the login and the call name %q, %v", got, err)
+	}
+}
+
+func TestRoomListPrintsEveryPage(t *testing.T) {
+	pages := map[string]string{"": `{"rooms":[{"room":"a"}],"next":"0.a"}`, "0.a": `{"rooms":[{"room":"b"}]}`}
+	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		_, _ = w.Write([]byte(pages[r.URL.Query().Get("after")]))
+	}))
+	defer node.Close()
+	cmd, out := Program{}.newRootCommand(), new(strings.Builder)
+	cmd.SetArgs([]string{"room", "list", "--server", node.URL, "--token=t"})
+	cmd.SetOut(out)
+	err := cmd.ExecuteContext(t.Context())
+	if err != nil || !slices.Equal(strings.Fields(out.String()), []string{"a", "b"}) {
+		t.Errorf("%q, %v", out, err)
 	}
 }

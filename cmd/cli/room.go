@@ -48,7 +48,7 @@ func newRoomCommand() *cobra.Command {
 	})
 	add(newRoomExport(&c))
 	add(newRoomImport(&c))
-	add(newTable(&c, "list", "List the rooms that the user has joined", "/rooms", "", printRooms))
+	add(newRoomList(&c))
 	return group
 }
 
@@ -72,18 +72,25 @@ func newRoomCreate(c *apiClient) *cobra.Command {
 	return cmd
 }
 
-// printRooms prints one line per room.
-func printRooms(w io.Writer, answer []byte) error {
-	rooms, err := parseRooms(answer)
-	if err != nil {
-		return err
-	}
-	for _, r := range rooms {
-		if _, err := fmt.Fprintf(w, "%s\t%s\t%s\n", r.Room, r.Kind, r.Name); err != nil {
-			return err
+// newRoomList returns the command that prints one line per room. With --json it prints only the first page.
+func newRoomList(c *apiClient) (cmd *cobra.Command) {
+	const short, path = "List the rooms that the user has joined, or with an API key all rooms", "/rooms?sort=id"
+	cmd = newTable(c, "list", short, path, "", func(w io.Writer, answer []byte) error {
+		for {
+			page, err := parseRooms(answer)
+			for _, r := range page.Rooms {
+				fmt.Fprintf(w, "%s\t%s\t%s\n", r.Room, r.Kind, r.Name) // the table reports a failure at its end
+			}
+			if err != nil || page.Next == "" {
+				return err
+			}
+			err = c.call(cmd, http.MethodGet, path+"&after="+url.QueryEscape(page.Next), nil, (*json.RawMessage)(&answer))
+			if err != nil {
+				return err
+			}
 		}
-	}
-	return nil
+	})
+	return cmd
 }
 
 // listedRoom is a room in the answer of the list.
@@ -93,14 +100,16 @@ type listedRoom struct {
 	Name string `json:"name"`
 }
 
-func parseRooms(answer []byte) ([]listedRoom, error) {
-	var page struct {
-		Rooms []listedRoom `json:"rooms"`
-	}
+type roomsPage struct {
+	Rooms []listedRoom `json:"rooms"`
+	Next  string       `json:"next"`
+}
+
+func parseRooms(answer []byte) (page roomsPage, err error) {
 	if err := json.Unmarshal(answer, &page); err != nil {
-		return nil, fmt.Errorf("the answer is not a list of rooms: %w", err)
+		return roomsPage{}, fmt.Errorf("the answer is not a list of rooms: %w", err)
 	}
-	return page.Rooms, nil
+	return page, nil
 }
 
 func roomPath(room string) string { return "/rooms/" + url.PathEscape(room) }

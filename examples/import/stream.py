@@ -42,10 +42,16 @@ def why_hidden(message: Object, channel: Object) -> str | None:
     return None
 
 
+def place_text(place: Object) -> str:
+    return f"geo:{place['latitude']},{place['longitude']}"
+
+
 def attachment_text(attachment: Object) -> str | None:
     if attachment.get("og_scrape_url"):  # the text has this link already
         left_out["link previews"] += 1
         return None
+    if attachment.get("latitude") is not None:
+        return place_text(attachment)
     gif = (attachment.get("giphy") or {}).get("original") or {}
     address = gif.get("url") or next(filter(None, map(attachment.get, ("asset_url", "image_url", "thumb_url", "title_link"))), None)
     if address:
@@ -57,7 +63,7 @@ def attachment_text(attachment: Object) -> str | None:
 def text_of(message: Object) -> str:
     lines = [message.get("text"), *map(attachment_text, message.get("attachments") or [])]
     if place := message.get("shared_location"):
-        lines.append(f"geo:{place['latitude']},{place['longitude']}")
+        lines.append(place_text(place))
     if poll := message.get("poll"):
         votes = poll.get("vote_counts_by_option") or {}
         lines += [poll["name"], *(f"- {option['text']}: {votes.get(option['id'], 0)}" for option in poll["options"])]

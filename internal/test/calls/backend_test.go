@@ -48,6 +48,11 @@ func TestKeyGetsNoEmptyListByAccident(t *testing.T) {
 		s.expect("GET /search?from=ann", "", code("bad_payload"), "name the room", "Madang-As")
 		s.expect("GET /search?from=ann&room=guild", "", `"user":"ann"`)
 		expectTexts(t, "as ann", s.ask("GET /search?from=ann", "", "Madang-As: ann"), `"room":"guild"`)
+
+		s.expect("POST /rooms", `{"room":"own"}`)
+		sim.Settle()
+		s.expect("GET /rooms?sort=newest", "", `"room":"own"`, "!guild")
+		s.expect("GET /search?from=ann", "", `"messages":[]`)
 	})
 }
 
@@ -55,6 +60,7 @@ func TestBackendNamesTheTenantInEachRequest(t *testing.T) {
 	inSaaS(t, 3, func(t *testing.T, s saas) {
 		s.expect(putBirch, `{"suspended":true}`, code("not_found"), "no namespace")
 		s.expect("GET /cluster/namespaces", "", "!birch")
+		expectTexts(t, "an unset variable", s.ask("PUT /rooms/team", `{}`, "Madang-Namespace: "), code("bad_payload"))
 		expectTexts(t, "creation", s.ask(putBirch, `{"max_users":2,"max_file_bytes":5000}`, inBirch), `"created":true`)
 		expectTexts(t, "suspension", s.on(s.nodes[2]).ask(putBirch, `{"suspended":true}`, inBirch), `"suspended":true`)
 		expectTexts(t, "usage", s.ask(birchUsage, "", inBirch), `"suspended":true`)
@@ -62,7 +68,7 @@ func TestBackendNamesTheTenantInEachRequest(t *testing.T) {
 		expectTexts(t, "resumption", s.ask(putBirch, `{"suspended":false}`, inBirch), `"created":false`, "!suspended")
 
 		three := `{"members":[{"user":"ann","name":"A"},{"user":"bob","name":"B"},{"user":"cat","name":"C"}]}`
-		expectTexts(t, "three users", s.ask("PUT /rooms/team", three, inBirch), code("limit"), "0 users, and 3 more")
+		expectTexts(t, "three users", s.ask("PUT /rooms/team", three, inBirch), code("limit"), "would get 3 more")
 		s.byIssuer("birch/ann").expect("GET /me/files", "", `"namespace_left":5000`)
 		s.as("ann").expect("GET /me/files", "", "!namespace_left")
 	})

@@ -258,6 +258,7 @@ func TestOlderFileIsNotDroppedInSilence(t *testing.T) {
 		admin.expect("DELETE /rooms/r/messages/5", "")
 		admin.expect("POST /rooms/r/import", file(10, 11, 30, 31, 40), `"skipped":5`, `"done":true`)
 		admin.expect("POST /rooms/r/import", file(20), code("conflict"))
+		admin.expect("POST /rooms/r/import", file(1, 2), code("conflict"))
 	})
 }
 
@@ -267,6 +268,8 @@ func TestHistoryKeepsBansAndMutes(t *testing.T) {
 		`{"member":{"user":"loud","muted_until":`+forever,
 		fmt.Sprintf(`{"member":{"user":"free","banned_until":%d}}`, past), end)
 	asAdmin(t, func(t *testing.T, admin caller) {
+		negative := history("public", `{"member":{"user":"troll","banned_until":-1}}`, end)
+		admin.expect("POST /rooms/r/import", negative, code("bad_payload"), "9007199254740991")
 		admin.expect("POST /rooms/r/import", file, `"done":true`)
 		admin.expect("GET /rooms/r/members", "", "loud", "free", "!troll")
 		admin.expect("GET /rooms/r/bans", "", "troll", "!free")

@@ -231,11 +231,11 @@ func TestPushProvidersServeOneNamespaceAndReload(t *testing.T) {
 		bob.expect("GET /me/push", "", `"services":{"apns":"apns"}`)
 		buyer.expect("GET /me/push", "", `{"providers":["webpush"],`)
 		bob.setToken("phone", "apns", own.Token("bob"), "200")
-		buyer.setToken("phone", "apns", shop.Token("buyer"), "200")
-		buyer.expectStatuses("phone=skipped")
+		buyer.setToken("phone", "apns", shop.Token("buyer"), "400")
 
 		file := pushtest.ConfigFile(t, own.Element("apns"), shop.Element("apns")+", namespace: shop")
 		n.ReloadWith(file)
+		buyer.setToken("phone", "apns", shop.Token("buyer"), "200")
 		if err := os.WriteFile(shop.KeyFile, []byte("damaged"), 0o600); err != nil {
 			t.Fatal(err)
 		}

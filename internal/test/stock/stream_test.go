@@ -34,6 +34,7 @@ const streamExport = `{"channel":{"cid":"messaging:team","name":"Team\nchat"},"m
  {"type":"video","asset_url":"https://x.example/a.mp4","thumb_url":"https://x.example/poster.jpg"},
  {"type":"audio","asset_url":"https://x.example/a.mp3"},
  {"type":"voiceRecording","asset_url":"https://x.example/a.aac"},
+ {"type":"location","latitude":1,"longitude":2},
  {"type":"order","title":"Order 7"}]},
 {"id":"3","type":"regular","created_at":"2025-03-01T10:00:03Z","user":{"id":"ann"},
  "shared_location":{"latitude":37.5,"longitude":127},
@@ -68,7 +69,7 @@ func TestConverterForStream(t *testing.T) {
 	expect("the import", result, `"added":3`)
 	_, messages := admin.Send(t, "GET /rooms/team/messages", "")
 	expect("the history", messages, "👍", "🎉", "cat.gif", "old.gif", "a.jpg", "a.pdf", "a.mp4", "a.mp3", "a.aac", "Order 7",
-		"geo:37.5,127", "Soup: 2", "!preview.png", "!poster.jpg", "!spam", "!:like:")
+		"geo:1,2", "geo:37.5,127", "Soup: 2", "!preview.png", "!poster.jpg", "!spam", "!:like:")
 	for user, want := range map[string]string{
 		"ann": `"seq"`, "served": `"seq"`, "shadowed": `"muted"`, "banned": `"code"`, "everywhere": `"code"`,
 		"declined": `"code"`, "asked": `"code"`,
