@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	streamLevel = 7 // lower levels forget their window at each write below 128 bytes
+	streamEffort = 7 // lower levels forget their window at each write below 128 bytes
 	// streamHistory is how many bytes a Stream keeps for a Compressor that has served another Stream meanwhile. It
 	// covers about twenty chat messages.
 	streamHistory = 4 << 10
@@ -57,7 +57,7 @@ type Compressor struct {
 // Append compresses whole packets as the next Block of s.
 func (z *Compressor) Append(s *Stream, packets []byte) Block {
 	if z.deflater == nil {
-		z.deflater = newDeflater(streamLevel)
+		z.deflater = newDeflater(streamEffort)
 	}
 	if s.window == 0 || s.window != z.window {
 		z.deflater.reset(s.history)

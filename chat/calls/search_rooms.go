@@ -88,7 +88,7 @@ func (s *searcher) mergeRooms(rooms []*storage.Room, from searchOrder, work int)
 func (s *searcher) advance(queue *priority.Queue[*candidate], x *candidate) (err error) {
 	next := x.found
 	if len(next) == 0 && x.before > 0 {
-		next, err = s.c.cfg.Store.ViewOf(x.room).Unedited().PageBefore(x.before, 1, 1)
+		next, err = s.c.cfg.Store.ViewOf(x.room).PageBefore(x.before, 1, 1)
 	}
 	if len(next) == 0 {
 		queue.Remove(x)

@@ -19,6 +19,7 @@ var decoder = regexp.MustCompile(`^(?:[dD]ecode|[pP]arse|[uU]nmarshal)`)
 var fuzzedBy = map[string]string{
 	"chat/files/picture.decodeWebP":     "FuzzScale",
 	"cmd/slack.UnmarshalJSON":           "FuzzDay",
+	"cmd/slack.UnmarshalText":           "FuzzDay",
 	"api.parse":                         "FuzzRequest",
 	"api.parsePublish":                  "FuzzRequest",
 	"api.parseForm":                     "FuzzRequest",

@@ -132,6 +132,11 @@ func compareAnswers(t *testing.T, want, got []Answer) {
 			page := a.(map[string]any)
 			page["messages"] = withoutSuperseded(page["messages"].([]any))
 		}
+		if strings.HasPrefix(w.Path, "/search") {
+			for _, page := range []map[string]any{a.(map[string]any), b.(map[string]any)} {
+				page["next"] = page["next"] != nil // The form of a cursor is the node's own.
+			}
+		}
 		if difference := missing("", a, b); difference != "" {
 			t.Errorf("GET %s as %s: %s", w.Path, w.User, difference)
 		}

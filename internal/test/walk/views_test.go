@@ -157,7 +157,10 @@ func (s scene) compareLists(conn *connection) {
 		}
 		listed := map[string]object{}
 		for _, row := range s.read(conn.token, "rooms.list", nil).result().list("rooms") {
-			listed[row.text("room")] = row
+			// A key without rooms of its own gets all rooms, in which it has no role.
+			if row["role"] != nil || len(conn.rooms) > 0 || conn.token.login.kind != serviceKey {
+				listed[row.text("room")] = row
+			}
 		}
 		for _, name := range append(sortedKeys(listed), sortedKeys(conn.rooms)...) {
 			if one, other := describe(listed[name]), describe(conn.rooms[name]); one != other {
