@@ -21,7 +21,7 @@ for (const name of Object.keys(proxies)) {
 
     const browser = await launch()
     t.after(() => browser.close())
-    const page = await browser.newPage()
+    const page = await browser.newPage({ permissions: ['local-network-access'] }) // A routed page counts as public.
     await page.addInitScript(() => {
       window.WebSocket = class extends window.WebSocket {
         constructor(...args) { window.socket = super(...args) }
@@ -34,6 +34,7 @@ for (const name of Object.keys(proxies)) {
     await page.goto(`${url}/site`)
     const shown = () => page.locator('article .text').allTextContents()
     await shows(async () => (await shown()).length > 0, true)
+    await shows(() => page.evaluate(() => window.socket?.readyState === window.WebSocket.OPEN), true)
     assert.match(await page.evaluate(() => window.socket.extensions), /^permessage-deflate/)
 
     const texts = await chatTo(await startAudience(t, url, room.id), post, 20)
