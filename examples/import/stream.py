@@ -53,7 +53,8 @@ def attachment_text(attachment: Object) -> str | None:
     if attachment.get("latitude") is not None:
         return place_text(attachment)
     gif = (attachment.get("giphy") or {}).get("original") or {}
-    address = gif.get("url") or next(filter(None, map(attachment.get, ("asset_url", "image_url", "thumb_url", "title_link"))), None)
+    addresses = [gif.get("url"), *map(attachment.get, ("asset_url", "image_url", "thumb_url", "title_link"))]
+    address = next(filter(None, addresses), None)
     if address:
         return str(address)
     left_out["attachments without an address, apart from their title"] += 1
@@ -72,7 +73,8 @@ def text_of(message: Object) -> str:
 
 def reactions_of(message: Object) -> list[Object]:
     listed = message.get("latest_reactions") or []
-    left_out["reactions that the export only counts"] += max(sum((message.get("reaction_counts") or {}).values()) - len(listed), 0)
+    counted = sum((message.get("reaction_counts") or {}).values())
+    left_out["reactions that the export only counts"] += max(counted - len(listed), 0)
     return [{"emoji": r.get("emoji_code") or EMOJI.get(r["type"], f":{r['type']}:"), "users": [user_id(r)]} for r in listed]
 
 
