@@ -70,6 +70,20 @@ func TestBotsOfTheManual(t *testing.T) {
 	}
 }
 
+// startBridge returns once the bridge has subscribed, which shows when it copies a message into the room probe.
+func startBridge(t *testing.T, n *process.Node) *program {
+	t.Helper()
+	bridge, admin := startPython(t, n, "start/migrate.md", "bridge.py"), webtest.Login(t, n.Web, "admin", "x")
+	admin.Send(t, "POST /rooms", `{"room":"probe","kind":"public"}`)
+	prober := mqtttest.Dial(t, n.Addresses, mqtttest.Options{User: "prober"})
+	sim.Eventually(t, "the bridge has subscribed", func() bool {
+		prober.Publish(mqtttest.Message("chat/probe", "anyone there", 1))
+		_, page := admin.Send(t, "GET /rooms/probe/messages", "")
+		return strings.Contains(string(page), "anyone there")
+	})
+	return bridge
+}
+
 func TestBridgeOfTheManual(t *testing.T) {
 	t.Parallel()
 	acl := filepath.Join(t.TempDir(), "acl")
@@ -77,11 +91,7 @@ func TestBridgeOfTheManual(t *testing.T) {
 		t.Fatal(err)
 	}
 	n := process.Start(t, process.Build(t), t.TempDir(), "--set", "auth.acl_file="+acl)
-	bridge, admin := startPython(t, n, "start/migrate.md", "bridge.py"), webtest.Login(t, n.Web, "admin", "x")
-	sim.Eventually(t, "the bridge has subscribed", func() bool {
-		_, clients := admin.Send(t, "GET /clients?q=bridge", "")
-		return strings.Contains(string(clients), "chat/+")
-	})
+	bridge := startBridge(t, n)
 	reader := mqtttest.Dial(t, n.Addresses, mqtttest.Options{User: "bob"})
 	reader.Subscribe("chat/rooms/lobby/msg/text")
 	old, seen := mqtttest.Dial(t, n.Addresses, mqtttest.Options{User: "ann"}), map[string]bool{}
@@ -107,7 +117,7 @@ func TestBridgeKeepsARefusedMessage(t *testing.T) {
 		t.Fatal(err)
 	}
 	n := process.Start(t, process.Build(t), t.TempDir(), "--set", "auth.acl_file="+acl, "--set", "rooms.auto_create=off")
-	bridge, admin := startPython(t, n, "start/migrate.md", "bridge.py"), webtest.Login(t, n.Web, "admin", "x")
+	bridge, admin := startBridge(t, n), webtest.Login(t, n.Web, "admin", "x")
 	awaitText := func(route, text string) {
 		sim.Eventually(t, route+" has "+text, func() bool {
 			_, body := admin.Send(t, route, "")
@@ -115,8 +125,6 @@ func TestBridgeKeepsARefusedMessage(t *testing.T) {
 		})
 	}
 	create := func(room string) { admin.Send(t, "POST /rooms", fmt.Sprintf(`{"room":%q,"kind":"public"}`, room)) }
-	awaitText("GET /clients?q=bridge", "chat/+")
-	create("probe")
 	old := mqtttest.Dial(t, n.Addresses, mqtttest.Options{User: "ann"})
 	for _, name := range []string{"lobby", "로비", "probe"} {
 		old.Publish(mqtttest.Message("chat/"+name, "hello "+name, 1))
