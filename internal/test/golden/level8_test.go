@@ -19,6 +19,7 @@ func talkAtLevel8(t *testing.T, n *process.Node) {
 	owner := webtest.Login(t, n.Web, "acme/admin", "x")
 	webCall(t, owner, "PUT /rooms/deal/hold", `{"reason":"Case 17"}`)
 	webCall(t, owner, "PUT /namespace/retention", `{"count":5000}`)
+	webCall(t, admin, "PUT /namespaces/birch", `{}`)
 	webCall(t, admin, "PUT /namespaces/birch", `{"suspended":true}`)
 
 	gina, hugo := webtest.Login(t, n.Web, "gina", "x"), webtest.Login(t, n.Web, "hugo", "x")
