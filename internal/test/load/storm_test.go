@@ -75,7 +75,7 @@ func (c *crowd) connect(i int, at mqtttest.Addresses, present bool) *mqtttest.Cl
 			}
 			return client
 		case client != nil && honest(client.Connack):
-		case client == nil && errors.Is(err, websocket.ErrBadHandshake): // status 503, which TestBusyWebSocket checks
+		case client == nil && errors.Is(err, mqtttest.ErrUnavailable): // TestBusyWebSocket checks that refusal
 		default:
 			c.t.Errorf("client %d: %v", i, err)
 			return nil

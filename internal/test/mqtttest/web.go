@@ -3,11 +3,15 @@ package mqtttest
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"net"
 	"net/http"
 
 	"github.com/coder/websocket"
 )
+
+// ErrUnavailable means that the handshake of a WebSocket got status 503.
+var ErrUnavailable = errors.New("the node has refused the WebSocket with status 503")
 
 // DialWeb opens a WebSocket as a byte stream, in which each Write is one message. With deflate it offers
 // permessage-deflate, and then compresses all messages, as a browser does.
@@ -30,7 +34,10 @@ func DialWeb(
 	if deflate {
 		o.CompressionMode, o.CompressionThreshold = websocket.CompressionContextTakeover, 1
 	}
-	ws, _, err := websocket.Dial(ctx, url, o) //nolint:bodyclose // the library closes it
+	ws, response, err := websocket.Dial(ctx, url, o) //nolint:bodyclose // the library closes it
+	if response != nil && response.StatusCode == http.StatusServiceUnavailable {
+		return nil, ErrUnavailable
+	}
 	if err != nil {
 		return nil, err
 	}
