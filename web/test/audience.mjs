@@ -1,31 +1,37 @@
 // Enough viewers of one room to share a compressed stream.
+import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
-import { connect } from '@madang/chat'
-import { openLive } from '@madang/chat/live'
-import { shows, until } from './until.mjs'
+import mqtt from 'mqtt'
+import { shows } from './until.mjs'
 
 // A node has a worker for two processors, and a worker needs 32 readers for a stream.
 export const oneWorker = { GOMAXPROCS: '2' }
 
-// startAudience returns the feeds of guests, which end with the test.
-export async function startAudience(t, url, room) {
-  const feeds = Array.from({ length: 34 }, () => {
-    const chat = connect({ url })
-    const feed = openLive(chat.room(room))
-    t.after(() => {
-      feed.close()
-      return chat.close()
-    })
-    return feed
+// startViewer returns the texts of a guest's first page, and adds each new one. The guest uses MQTT.js directly,
+// because the live view of the library changes to samples on a busy machine.
+async function startViewer(t, url, room) {
+  const client = await mqtt.connectAsync(`${url.replace('http', 'ws')}/mqtt`, { reconnectPeriod: 0 })
+  t.after(() => client.endAsync(true))
+  const texts = []
+  const reply = Promise.withResolvers()
+  client.on('message', (topic, payload) => {
+    if (topic === 'chat/me/reply') reply.resolve(JSON.parse(payload))
+    else texts.push(JSON.parse(payload).data?.text)
   })
-  for (const feed of feeds) await until(() => feed.status === 'ready', feed)
-  return feeds
+  await client.subscribeAsync([`chat/rooms/${room}/msg/#`, 'chat/me/reply'], { qos: 0 })
+  await client.publishAsync('chat/me/rpc/history', JSON.stringify({ id: '1', params: { room } }))
+  const { result, error } = await reply.promise
+  assert.equal(error, undefined)
+  texts.unshift(...result.messages.map(({ data }) => data?.text))
+  return texts
 }
 
-// chatTo posts messages one after the other, checks that each feed gets them, and returns their texts.
-export async function chatTo(feeds, post, count) {
+export const startAudience = (t, url, room) => Promise.all(Array.from({ length: 34 }, () => startViewer(t, url, room)))
+
+// chatTo posts messages one after the other, checks that each viewer gets them, and returns their texts.
+export async function chatTo(viewers, post, count) {
   const texts = Array.from({ length: count }, () => `did you see that ${randomBytes(4).toString('hex')} 대박`)
   for (const text of texts) await post(text)
-  for (const feed of feeds) await shows(() => feed.messages.slice(-count).map(({ data }) => data.text), texts, feed)
+  for (const received of viewers) await shows(() => received.slice(-count), texts)
   return texts
 }

@@ -1,4 +1,4 @@
-// What compression saves for clients of the library.
+// What compression saves for clients on MQTT.js.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { chatTo, oneWorker, startAudience } from './audience.mjs'
@@ -13,9 +13,9 @@ async function bytesWith(t, set) {
   const post = (text) => room.post(text)
   await chatTo([], post, 50)
   const proxy = await startProxy(t, node)
-  const feeds = await startAudience(t, proxy.url, room.id)
+  const viewers = await startAudience(t, proxy.url, room.id)
   const arrival = proxy.bytes
-  await chatTo(feeds, post, 40)
+  await chatTo(viewers, post, 40)
   return { arrival, messages: proxy.bytes - arrival }
 }
 
