@@ -6,6 +6,7 @@ import resource
 import ssl
 import subprocess
 import threading
+from base64 import b85encode
 from contextlib import ExitStack, asynccontextmanager
 
 import pytest
@@ -25,6 +26,11 @@ def without_proxies(monkeypatch):
         monkeypatch.delenv(name)
 
 
+def incompressible(size):
+    """Return a text that takes at least this many bytes, even when compressed."""
+    return b85encode(os.urandom(size)).decode()
+
+
 @pytest.mark.parametrize("scheme", ["http", "https"])
 def test_chat_connects_through_a_proxy(tmp_path, monkeypatch, scheme):
     @story
@@ -33,7 +39,7 @@ def test_chat_connects_through_a_proxy(tmp_path, monkeypatch, scheme):
         async with relay.listening() as proxy:
             monkeypatch.setenv(f"{scheme.upper()}_PROXY", proxy)
             async with Chat(url, "ann", "x", tls=ssl.create_default_context(cafile=tmp_path / "cert")) as chat:
-                await chat.room("r").post("x" * 200_000)
+                await chat.room("r").post(incompressible(200_000))
         assert relay.bytes > 200_000
 
     command = "openssl req -x509 -newkey rsa:2048 -nodes -keyout key -out cert -subj /CN=test -addext subjectAltName=IP:127.0.0.1"
@@ -65,7 +71,7 @@ async def test_chat_connects_directly_only_while_the_proxy_refuses_tunnels(url, 
         for relay.tunnel_status, warnings in [(status, 1), (status, 1), (200, 1), (status, 2)]:
             before = relay.bytes
             chat.resume()
-            await chat.room("r").post("x" * 100_000)
+            await chat.room("r").post(incompressible(100_000))
             assert (relay.bytes - before > 100_000) == (relay.tunnel_status == 200)
             assert caplog.text.count("connects directly") == warnings
             chat.pause()
