@@ -126,16 +126,16 @@ func TestBridgeKeepsARefusedMessage(t *testing.T) {
 	}
 	create := func(room string) { admin.Send(t, "POST /rooms", fmt.Sprintf(`{"room":%q,"kind":"public"}`, room)) }
 	old := mqtttest.Dial(t, n.Addresses, mqtttest.Options{User: "ann"})
-	for _, name := range []string{"lobby", "로비", "probe"} {
+	for _, name := range []string{"attic", "로비", "probe"} {
 		old.Publish(mqtttest.Message("chat/"+name, "hello "+name, 1))
 	}
 	awaitText("GET /rooms/probe/messages", "hello probe")
 	bridge.kill()
 
 	korean := fmt.Sprintf("topic-%.8x", sha256.Sum256([]byte("로비")))
-	create("lobby")
+	create("attic")
 	create(korean)
 	startPython(t, n, "start/migrate.md", "bridge.py")
-	awaitText("GET /rooms/lobby/messages", "hello lobby")
+	awaitText("GET /rooms/attic/messages", "hello attic")
 	awaitText("GET /rooms/"+korean+"/messages", "hello ")
 }
