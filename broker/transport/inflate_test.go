@@ -147,10 +147,15 @@ func FuzzInflate(f *testing.F) {
 	f.Add(frame(0xc2, []byte("\x00\x05\x00\xfa\xffHel")), uint8(1))
 	f.Fuzz(func(t *testing.T, in []byte, step uint8) {
 		const limit = 50_000
-		whole, wholeErr := readScripted(t, in, 1<<20, limit)
+		c := scripted(t, newHost("ws", 0, nil, quiet), in, 1<<20, limit)
+		whole, wholeErr := io.ReadAll(c)
 		got, err := readScripted(t, in, int(step)+1, limit)
 		if len(whole) > (len(in)/7+1)*(limit+storeSize) {
 			t.Errorf("%d bytes from %d", len(whole), len(in))
+		}
+		// Of a message that never ends, a new flate reader holds back up to 32 KiB, and a used one up to 64 KiB.
+		if n := min(len(got), len(whole)); c.ws.frames.isCompressed && max(len(got), len(whole)) <= n+64<<10 {
+			got, whole = got[:n], whole[:n]
 		}
 		if err == nil && wholeErr == nil && !bytes.Equal(got, whole) {
 			t.Errorf("%q in steps, but %q at once", got, whole)
