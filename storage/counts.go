@@ -41,7 +41,7 @@ func (s *Store) Count(ctx context.Context) (c Counts, err error) {
 func isExistingUser(_, v []byte) (bool, error) {
 	var rec userRecord
 	err := decodeRecord(v, &rec)
-	return rec.usage().Users > 0, err
+	return rec.exists(), err
 }
 
 func isExistingRoom(k, v []byte) (bool, error) {

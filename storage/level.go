@@ -117,6 +117,9 @@ func (t *tx) raiseLevel(c *command.RaiseLevel) command.Result {
 	if begins(since.Usage) {
 		t.countUsageFrom(nil) // a new store needs no further page
 	}
+	if begins(since.FreePlaces) {
+		t.freePlacesFrom(nil)
+	}
 	return command.Result{}
 }
 

@@ -341,7 +341,7 @@ func otherRecords() []recordKind {
 			// migration, and newest comparison; verifier.meta checks the first
 			// M '8': log time at which the cluster reached level 8 (level.go)
 			// M 'r', M 'r' 'n' node: default retention, and the settings that a node has declared (retention.go)
-			// M 'n': next record that the usage does not include (usage.go)
+			// M 'n': next record that the usage does not include (usage.go); M 'p': next user (usage_places.go)
 			// M 'u': next room whose guest access is undecided (guests.go)
 			// M 'sk': commands that an operator has skipped (skip.go); M 'si': progress of RepairImports (import_repair.go)
 			// M 't', M 'g': last correction and last gap of log time (time_correction.go)

@@ -65,8 +65,8 @@ func (t *tx) checkRoomPut(d *draft, c *command.RoomPut) ([]command.Attribute, co
 			r.Detail = fmt.Sprintf("members: %q: %s", m.User, r.Detail)
 			return nil, r
 		}
-		if m.Name != "" || m.Picture != "" {
-			newUsers += 1 - rec.usage().Users
+		if (m.Name != "" || m.Picture != "") && !rec.exists() {
+			newUsers++
 		}
 	}
 	if r := t.checkUsers(c.Room.NS, newUsers); r.Outcome != command.Done {

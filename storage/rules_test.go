@@ -20,6 +20,9 @@ import (
 // rulesOfLevels names each function whose effect depends on the level, and the test that covers both levels. The old
 // rule must remain, because entries of the older level are applied with it.
 var rulesOfLevels = map[string]string{
+	"setUser":      "TestDisabledUsersTakeNoPlaceFromLevel9",
+	"checkNewUser": "TestDisabledUsersTakeNoPlaceFromLevel9",
+
 	"checkGuestAccess": "TestGuestsReachOnlyPublicRooms",
 	"checkWriter":      "TestRolesAreForMembers",
 	"checkRetained":    "TestRetainedBytesAreCountedFromLevel3",

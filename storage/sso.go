@@ -75,7 +75,7 @@ func (t *tx) ssoLogin(c *command.SSOLogin) command.Result {
 	if r := t.checkSSOAccount(c, was); r.Outcome != command.Done {
 		return r
 	}
-	if r := t.checkNewUser(c.Key.NS, was); r.Outcome != command.Done {
+	if r := t.checkNewUser(c.Key.NS, was, c.Admin); r.Outcome != command.Done {
 		return r
 	}
 	if slices.Contains(grant.Nonces, c.Nonce) {

@@ -103,7 +103,7 @@ func (l Tenant) CheckUsers(u Usage, further int64) command.Result {
 		return command.Result{}
 	}
 	const detail = "the namespace has %d users, and would get %d more, but its limit max_users is %d; " +
-		"add fewer, delete users, or ask the operator to raise it"
+		"add fewer, delete or disable users, or ask the operator to raise it"
 	return command.Result{Outcome: command.Limit, Detail: fmt.Sprintf(detail, u.Users, further, l.MaxUsers)}
 }
 
@@ -122,8 +122,12 @@ func (t *tx) checkUsers(ns string, further int64) command.Result {
 	return t.rules.of(ns).tenant().CheckUsers(t.usage(ns), further)
 }
 
-// checkNewUser refuses to add a user to a namespace at its limit. rec is their present record, and may be nil.
-func (t *tx) checkNewUser(ns string, rec *userRecord) command.Result {
+// checkNewUser refuses to give a user a place in a namespace at its limit. rec is their present record, and may be nil.
+// isExempt is for a user who will be disabled, and for an admin who logs in.
+func (t *tx) checkNewUser(ns string, rec *userRecord, isExempt bool) command.Result {
+	if isExempt && t.has(since.FreePlaces) {
+		return command.Result{}
+	}
 	return t.checkUsers(ns, 1-rec.usage().Users)
 }
 

@@ -24,7 +24,7 @@ const (
 
 // Usage has the counters of a namespace. Like retention, it counts the stub of a deleted message as that message.
 type Usage struct {
-	Users        int64 // who have a profile or have logged in, without deleted ones
+	Users        int64 // who have a profile or have logged in, without deleted and disabled ones
 	Rooms        int64 // direct rooms included
 	Messages     int64 // in rooms
 	MessageBytes int64 // of all entries in rooms
@@ -77,7 +77,7 @@ func (s *Store) Usage(ns string) Usage {
 	return s.usages.byName[ns]
 }
 
-// IsCountingUsage reports whether the store needs another CountUsage.
+// IsCountingUsage reports whether the counters still miss records from before cluster level 8.
 func (s *Store) IsCountingUsage() bool {
 	s.usages.mu.RLock()
 	defer s.usages.mu.RUnlock()
@@ -125,8 +125,11 @@ func (t *tx) changeUsage(ns string, was, is Usage) {
 
 // usage returns what a user adds to the counters. rec may be nil.
 func (rec *userRecord) usage() Usage {
-	return Usage{Users: int64(countIf(rec != nil && rec.Deleted == "" && rec.isIndexed()))}
+	return Usage{Users: int64(countIf(rec.exists() && !rec.HasNoPlace))}
 }
+
+// exists reports whether a user has a profile or has logged in, and is not deleted. rec may be nil.
+func (rec *userRecord) exists() bool { return rec != nil && rec.Deleted == "" && rec.isIndexed() }
 
 // usage returns what a file adds to the counters. f may be nil.
 func (f *fileRecord) usage() Usage {
@@ -197,11 +200,15 @@ func (t *tx) publishUsages() {
 }
 
 func (t *tx) countUsage() command.Result {
-	isDone := t.uncounted == nil
-	if !isDone {
+	if t.uncounted != nil {
 		t.countUsageFrom(t.uncounted)
+		return command.Result{}
 	}
-	return command.Result{Present: isDone}
+	stored := t.get([]byte(keyUnfreed))
+	if len(stored) > 0 {
+		t.freePlacesFrom(stored[1:])
+	}
+	return command.Result{Present: stored == nil}
 }
 
 // countUsageFrom counts the page that begins at a key. Its command has a batch of its own, so Pebble has all earlier

@@ -167,3 +167,40 @@ func TestRestoreOfAnOlderLevelHoldsAndSuspendsNothing(t *testing.T) {
 		}
 	}
 }
+
+func disable(user string, is bool) *command.PutUser {
+	return &command.PutUser{Key: someone(user), By: byAdmin, Disabled: &is}
+}
+
+func TestDisabledUsersTakeNoPlaceFromLevel9(t *testing.T) {
+	l := newTestLog(t)
+	l.raise(since.FreePlaces - 1)
+	var old []command.Command
+	for i := range 2*migrationPage + 1 {
+		old = append(old, disable(fmt.Sprintf("u%04d", i), true))
+	}
+	l.as("a", append(old, seen("ann", "", "", 1))...)
+	l.done(&command.PutNamespace{NS: "chat", MaxUsers: new(int64(2))})
+	l.expectUsage(Usage{Users: int64(len(old)) + 1})
+	l.expectOutcome(command.Limit, disable("bob", true))
+
+	l.raise(since.FreePlaces)
+	l.done(disable("u1000", false)) // The pages have not freed its place yet.
+	l.expectOutcome(command.Limit, disable("u0000", false))
+	for noError(l.s.NeedsCountUsage()) {
+		l.verify()
+		l.done(&command.CountUsage{})
+	}
+	l.expectUsage(Usage{Users: 2})
+	l.done(disable("bob", true))
+	l.done(&command.PutUser{Key: someone("bob"), By: byAdmin, Name: new("Bob")})
+	l.expectOutcome(command.Limit, disable("bob", false))
+	l.done(disable("ann", true))
+	l.done(disable("bob", false))
+	l.done(&command.SeeUsers{Users: []command.SeenUser{{Key: someone("cat")}, {Key: someone("boss"), IsAdmin: true}}})
+	l.done(&command.DeleteUser{Key: someone("ann"), By: byAdmin, Mode: command.Erase})
+	l.expectUsage(Usage{Users: 3})
+	if all := noError(l.s.UserIDs("chat", "", 5000)); len(all) != len(old)+2 {
+		t.Errorf("an export would have %d users", len(all))
+	}
+}

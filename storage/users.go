@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // Limits of the data stored per user. Rooms have the same limits for attributes.
@@ -59,6 +60,9 @@ type userRecord struct {
 	EndedAhead int64 `cbor:"91,keyasint,omitempty"`
 
 	SSO *SSOAccount `cbor:"92,keyasint,omitempty"` // since level 7
+
+	// HasNoPlace means that the usage does not count this disabled user. Since level 9.
+	HasNoPlace bool `cbor:"93,keyasint,omitempty"`
 }
 
 func userKey(k UserKey) []byte { return appendName(key(prefixUser, k.NS), k.User) }
@@ -83,6 +87,7 @@ func (t *tx) setUser(k UserKey, rec *userRecord, change UserChange) {
 	if change.Renamed {
 		rec.Stamp = t.stamp()
 	}
+	rec.HasNoPlace = rec.Disabled && t.has(since.FreePlaces)
 	if t.isCounted(userKey(k)) {
 		t.changeUsage(k.NS, t.user(k).usage(), rec.usage())
 	}
@@ -214,10 +219,12 @@ func (t *tx) putUser(c *command.PutUser) command.Result {
 	if r := t.checkLogin(c.Key.NS, c.Key.User, c.Login); r.Outcome != command.Done {
 		return r
 	}
-	if r := t.checkNewUser(c.Key.NS, rec); r.Outcome != command.Done {
+	created := rec == nil || rec.Created == 0
+	isDisabled := !created && rec.Disabled
+	setIfGiven(&isDisabled, c.Disabled)
+	if r := t.checkNewUser(c.Key.NS, rec, isDisabled); r.Outcome != command.Done {
 		return r
 	}
-	created := rec == nil || rec.Created == 0
 	next := userRecord{}
 	if rec != nil {
 		next = *rec

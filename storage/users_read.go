@@ -123,11 +123,11 @@ func (s *Store) ClientsOf(ns, user string, limit int) (out []string, err error) 
 	return out, err
 }
 
-// UserIDs returns at most limit users of a namespace who count for its usage, in byte order after the given one.
+// UserIDs returns at most limit users of a namespace who are not deleted, in byte order after the given one.
 func (s *Store) UserIDs(ns, after string, limit int) (users []string, err error) {
 	prefix, start := key(prefixUser, ns), append(userKey(UserKey{NS: ns, User: after}), 0)
 	err = s.scan(prefix, start, decodeEach(func(k []byte, rec *userRecord) bool {
-		if rec.usage().Users > 0 {
+		if rec.exists() {
 			users = append(users, string(k[len(prefix):]))
 		}
 		return len(users) < limit

@@ -85,7 +85,7 @@ func (t *tx) seeUser(u *command.SeenUser) {
 	if was.Deleted != "" || was.Disabled || !was.Seen.IsChangedBy(u.Claims) {
 		return
 	}
-	if t.checkNewUser(u.Key.NS, was).Outcome != command.Done { // The node then refuses the login.
+	if t.checkNewUser(u.Key.NS, was, u.IsAdmin).Outcome != command.Done { // The node then refuses the login.
 		return
 	}
 	next := *was

@@ -56,6 +56,7 @@ func (c *Chain) record(ctx context.Context, id Identity, wait bool) Identity {
 		return id
 	}
 	user := command.SeenUser{Key: storage.UserKey{NS: id.Namespace, User: id.User}, Claims: claims, Fold: text.LowerName(claims.Name)}
+	user.IsAdmin = c.passesLimit(id)
 	done, patience := c.seen.add(user, wait)
 	if !wait || patience <= 0 {
 		return id

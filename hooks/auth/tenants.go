@@ -7,6 +7,7 @@ import (
 
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // Tenants has what the operator has decided about namespaces. *storage.Store implements it.
@@ -14,6 +15,7 @@ type Tenants interface {
 	Tenant(ns string) storage.Tenant
 	Usage(ns string) storage.Usage
 	HasNamespace(ns string) (bool, error)
+	Has(rule int) bool
 }
 
 // suspendedPause is how long clients should wait before they try a suspended namespace again.
@@ -72,7 +74,7 @@ func (c *Chain) refuseUncreated(ctx context.Context, ns string) *Refusal {
 // decides who gets the last places.
 func (c *Chain) recordWithinLimit(ctx context.Context, id Identity, wait bool) (Identity, error) {
 	limits := c.tenant(id.Namespace)
-	if limits.MaxUsers == 0 || id.Guest || id.Visitor || id.Service || c.isCounted(id) {
+	if limits.MaxUsers == 0 || id.Guest || id.Visitor || id.Service || c.passesLimit(id) || c.isCounted(id) {
 		return c.record(ctx, id, wait), nil
 	}
 	check := func() command.Result { return limits.CheckUsers(c.cfg.Tenants.Usage(id.Namespace), 1) }
@@ -83,6 +85,11 @@ func (c *Chain) recordWithinLimit(ctx context.Context, id Identity, wait bool) (
 		return Identity{}, refuse(CodeLimit, r.Detail)
 	}
 	return id, nil
+}
+
+// passesLimit reports whether a login may exceed max_users. An admin must get in to make room for others.
+func (c *Chain) passesLimit(id Identity) bool {
+	return id.Admin && c.cfg.Tenants != nil && c.cfg.Tenants.Has(since.FreePlaces)
 }
 
 func (c *Chain) isCounted(id Identity) bool {

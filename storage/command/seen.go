@@ -2,6 +2,8 @@ package command
 
 import (
 	"slices"
+
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // Claims are the name and the picture that a token of another issuer, or a login hook, gives a user. The zero value is a login
@@ -22,6 +24,8 @@ type SeenUser struct {
 	// Since level 8.
 	Device string `cbor:"4,keyasint,omitempty"` // whose push tokens the login keeps from expiring; "" = none
 	Signer string `cbor:"5,keyasint,omitempty"` // replaces Login.Signer of these tokens, after a rotation of the key
+
+	IsAdmin bool `cbor:"6,keyasint,omitempty"` // passes max_users; from level 9 on
 }
 
 // SeeUsers records first logins and changed claims. It skips deleted and disabled users, and claims that are older than the
@@ -34,4 +38,8 @@ func (c *SeeUsers) valid() bool {
 	return !slices.ContainsFunc(c.Users, func(u SeenUser) bool {
 		return !validUser(u.Key) || !validPerson(u.Key.User) || !ValidName(u.Fold)
 	})
+}
+
+func (c *SeeUsers) hasNewerField(level int) bool {
+	return level < since.FreePlaces && slices.ContainsFunc(c.Users, func(u SeenUser) bool { return u.IsAdmin })
 }

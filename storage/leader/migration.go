@@ -37,8 +37,7 @@ func (d *Duties) repairImports(ctx context.Context) time.Duration {
 
 // countUsage adds the records of earlier releases to the counters of their namespaces.
 func (d *Duties) countUsage(ctx context.Context) time.Duration {
-	needsPage := func() (bool, error) { return d.Store.IsCountingUsage(), nil }
-	return d.proposePages(ctx, "count the usage of namespaces", needsPage, &command.CountUsage{})
+	return d.proposePages(ctx, "count the usage of namespaces", d.Store.NeedsCountUsage, &command.CountUsage{})
 }
 
 // proposePages proposes page for as long as the store needs it. Other commands keep two thirds of the log's time.

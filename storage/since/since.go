@@ -128,4 +128,5 @@ const (
 	Suspension      = 9 // a suspended namespace takes no writes of users
 	WaitingSettings = 9 // a shorter keep of a desk or retention of the backup waits
 	ImportedBans    = 9 // a history from another system has bans and mutes
+	FreePlaces      = 9 // a disabled user takes no place of max_users, and an admin's login passes that limit
 )

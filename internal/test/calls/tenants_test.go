@@ -197,6 +197,9 @@ func TestLastPlacesOfATenantGoToOneUserEach(t *testing.T) {
 			t.Error("a new user connects at the limit")
 		}
 		boss.expect("POST /users", `{"user":"late"}`, code("limit"), "max_users")
+		s.byIssuer("birch/deputy", "admin").expect("GET /whoami", "", `"admin":true`)
+		s.expect(birchUsage, "", `"users":4`)
+		boss.expect("DELETE /users/deputy?mode=erase", "")
 
 		_, seq := chat.SendFile(t, s.node, boss.token, "visit", "8 bytes.")
 		boss.expect("POST /rooms/visit/files", "8 bytes.", code("limit"), "max_file_bytes is 10")

@@ -20,7 +20,7 @@ var newFields = map[string]int{
 	"Import.Lines.Room.BeforeSendByAdmin": 8, "ImportHistory.Begin.BeforeSendByAdmin": 8,
 	"ImportHistory.Members.Read": 8, "Import.Lines.Room.HeldAt": 8, "ImportHistory.Begin.HeldAt": 8,
 	"SetRules.EditWindow": 8, "SetRetention.Setting": 9, "EndRetentionWait.Setting": 9,
-	"ImportHistory.Members.Muted": 9, "ImportHistory.Members.Banned": 9,
+	"ImportHistory.Members.Muted": 9, "ImportHistory.Members.Banned": 9, "SeeUsers.Users.IsAdmin": 9,
 	"FireWill.Discard": 8, "Logout.Logins": 8, "SeeUsers.Users.Device": 8, "SeeUsers.Users.Signer": 8,
 	"SSOLogin.Token.UserInfo": 8, "SSORefresh.Token.UserInfo": 8, "SSOLogin.Link": 8, "SSOLogin.Unlinked": 8,
 	"Take.Login.Method": 8, "Take.Login.Signer": 8, "Take.Login.Key": 8,
