@@ -190,6 +190,7 @@ type ImportsPage struct {
 	MaxMessage int              `json:"max_message" doc:"bytes of data that an imported message may have; 0 = no limit"`
 
 	Retention ImportLimits `json:"retention,omitzero" doc:"an import that exceeds it fails without accept_loss"`
+	UsersLeft *int64       `json:"users_left,omitempty" doc:"free places of the namespace's max_users, if it has one"`
 }
 
 // Imports lists the imported histories, so that a converter can leave out what a room has.
@@ -199,6 +200,9 @@ func (s *Service) Imports(_ context.Context, id auth.Identity, in ImportsInput) 
 	}
 	out := ImportsPage{Rooms: []ImportedSource{}, MaxMessage: s.calls.MaxMessage()}
 	out.Retention = s.importLimits(id.Namespace)
+	if most := s.cfg.Store.Tenant(id.Namespace).MaxUsers; most > 0 {
+		out.UsersLeft = new(max(most-s.cfg.Store.Usage(id.Namespace).Users, 0))
+	}
 	err := s.cfg.Store.Histories(id.Namespace, in.After, func(room string, p *storage.Imported) bool {
 		if out.More = len(out.Rooms) == importsPage; out.More {
 			out.Next = out.Rooms[importsPage-1].Room

@@ -130,7 +130,7 @@ func (s *slackImport) matchWithNode(c *slack.Converter) error {
 	if err := s.leaveOutRooms(c); err != nil {
 		return err
 	}
-	return s.checkRetention(c.Rooms)
+	return cmp.Or(s.checkLimits(c), s.checkRetention(c.Rooms))
 }
 
 // report prints the counts, and returns that of the messages.
@@ -146,7 +146,19 @@ func (s *slackImport) report(c *slack.Converter) (total int) {
 	return total
 }
 
+// disabledFirst orders users so that those who need a place only briefly come while one is free.
+func disabledFirst(a, b *slack.User) int {
+	switch {
+	case a.IsDisabled == b.IsDisabled:
+		return 0
+	case a.IsDisabled:
+		return -1
+	}
+	return 1
+}
+
 func (s *slackImport) importAll(c *slack.Converter, total int) error {
+	slices.SortStableFunc(c.Users, disabledFirst)
 	for i, u := range c.Users {
 		if err := s.createUser(u); err != nil {
 			return fmt.Errorf("user %s: %w", u.ID, err)

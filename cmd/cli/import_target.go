@@ -35,6 +35,8 @@ type importTarget struct {
 	roomIDs  map[string]string // of earlier imports, by source
 	hasFiles bool
 
+	usersLeft, fileBytesLeft *int64 // nil = no limit
+
 	retention   transfer.ImportLimits
 	sizes       map[string]transfer.RoomSize // of earlier imports, by source
 	acceptsLoss bool
@@ -81,7 +83,7 @@ func (t *importTarget) load(o *slack.Options) error {
 			t.roomIDs[r.Source], t.sizes[r.Source] = r.Room, r.Size
 			o.LastIDs[r.Source], _ = strconv.ParseUint(r.LastID, 10, 64) // the node skips known messages too
 		}
-		o.MaxMessage, t.retention = page.MaxMessage, page.Retention
+		o.MaxMessage, t.retention, t.usersLeft = page.MaxMessage, page.Retention, page.UsersLeft
 	}
 	for after, hasMore := "", true; hasMore; {
 		var page struct {
@@ -104,7 +106,7 @@ func (t *importTarget) load(o *slack.Options) error {
 	o.Check = t.check
 	var quota files.FileQuota
 	err := t.call(http.MethodGet, "/me/files", nil, &quota)
-	t.hasFiles, o.MaxFile = quota.Enabled, quota.MaxSize
+	t.hasFiles, o.MaxFile, t.fileBytesLeft = quota.Enabled, quota.MaxSize, quota.NamespaceLeft
 	return err
 }
 
@@ -132,9 +134,37 @@ func (t *importTarget) invite(u *slack.User, name string, ttl int) (link account
 	return link, err
 }
 
+func (t *importTarget) isMissing(u *slack.User) bool {
+	return u.Deleted == "" && slackIDOf(t.users[u.ID]) == ""
+}
+
+// checkLimits fails if the users or the files do not fit into the namespace.
+func (t *importTarget) checkLimits(c *slack.Converter) error {
+	const advice = "Nothing was imported; ask the operator to raise it"
+	var places, passing int64 // A deactivated user needs a place only until the import has disabled them.
+	for _, u := range c.Users {
+		switch _, exists := t.users[u.ID]; {
+		case !t.isMissing(u) || exists:
+		case u.IsDisabled && !u.IsMerged:
+			passing = 1
+		default:
+			places++
+		}
+	}
+	places = max(places, passing)
+	if t.usersLeft != nil && places > *t.usersLeft {
+		return fmt.Errorf("the export needs %d more users, and max_users leaves %d. %s", places, *t.usersLeft, advice)
+	}
+	if t.fileBytesLeft != nil && c.Bytes > *t.fileBytesLeft {
+		return fmt.Errorf("the files have %d bytes, and max_file_bytes leaves %d. %s, or give --skip-files",
+			c.Bytes, *t.fileBytesLeft, advice)
+	}
+	return nil
+}
+
 // createUser adds a user who is missing. A merged user gets only the id in Slack, so that their deletion covers it.
 func (t *importTarget) createUser(u *slack.User) error {
-	if u.Deleted != "" || slackIDOf(t.users[u.ID]) != "" {
+	if !t.isMissing(u) {
 		return nil
 	}
 	attributes := map[string]string{storage.AttributeSlackID: u.SlackID}
@@ -146,7 +176,7 @@ func (t *importTarget) createUser(u *slack.User) error {
 		if _, err := t.invite(u, u.Name, 1); err != nil && !isRefusal(err, "forbidden") {
 			return err
 		}
-		change["name"] = u.Name
+		change["name"], change["disabled"] = u.Name, u.IsDisabled
 	}
 	var p calls.Profile
 	err := t.call(http.MethodPatch, "/users/"+url.PathEscape(u.ID), change, &p)

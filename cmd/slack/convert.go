@@ -49,6 +49,7 @@ type Converter struct {
 	Users   []*User
 	Rooms   []*Room
 	Files   int
+	Bytes   int64          // of the files
 	Known   int            // messages that an earlier import has covered
 	Dropped map[string]int // counts by kind
 	Unread  []string       // day files that belong to no listed conversation

@@ -150,6 +150,7 @@ func (c *Converter) attach(to *transfer.HistoryMessage, dir string, f file) (str
 			return "", err
 		}
 		to.Files = append(to.Files, transfer.HistoryFile{Name: name, Size: size, SHA256: hex.EncodeToString(sum.Sum(nil))})
+		c.Bytes += size
 		return found, nil
 	}
 	address, _, _ := strings.Cut(cmp.Or(f.Permalink, f.URL), "?") // the query has a token for all files of the export

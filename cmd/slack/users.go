@@ -20,6 +20,7 @@ type User struct {
 	SlackID, ID string
 	Name, Email string
 	IsActive    bool // a person who can log in to the workspace
+	IsDisabled  bool // deactivated in Slack
 	IsGuest     bool // Slack does not show them all public channels
 
 	Deleted  command.DeleteMode // in Madang; such a user has no name, and storage.DeletedUser as ID
@@ -66,6 +67,7 @@ func (c *Converter) readUsers() error {
 			c.addUser(in.ID, in.Name)
 			u := c.user(in.ID, cmp.Or(in.Profile.shownName(), in.RealName, in.Name))
 			u.Email, u.IsActive = in.Profile.Email, !in.Deleted && !in.IsBot && u.Deleted == ""
+			u.IsDisabled = in.Deleted
 			u.IsGuest = in.IsRestricted || in.IsUltraRestricted || in.IsStranger || list == "org_users.json"
 			return nil
 		})

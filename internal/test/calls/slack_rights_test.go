@@ -11,22 +11,28 @@ import (
 	"testing/fstest"
 
 	"github.com/madang-chat/madang/internal/test/sim"
+	"github.com/madang-chat/madang/internal/test/webtest"
 )
 
 // exportFiles has the contents of an export by path.
 type exportFiles map[string]string
 
-// importFiles imports an export, checks the report, and returns the file of links.
-func (w *workspace) importFiles(export exportFiles, flags string, texts ...string) string {
-	w.t.Helper()
+func (w *workspace) writeExport(export exportFiles) (dir string) {
 	files := fstest.MapFS{}
 	for name, content := range export {
 		files[name] = &fstest.MapFile{Data: []byte(content)}
 	}
-	dir, links := w.t.TempDir(), filepath.Join(w.t.TempDir(), "links.csv")
+	dir = w.t.TempDir()
 	if err := os.CopyFS(dir, files); err != nil {
 		w.t.Fatal(err)
 	}
+	return dir
+}
+
+// importFiles imports an export, checks the report, and returns the file of links.
+func (w *workspace) importFiles(export exportFiles, flags string, texts ...string) string {
+	w.t.Helper()
+	dir, links := w.writeExport(export), filepath.Join(w.t.TempDir(), "links.csv")
 	w.run(w.command(append(strings.Fields(flags), dir, "--links", links)...), texts...)
 	content, _ := os.ReadFile(links)
 	return string(content)
@@ -110,4 +116,39 @@ func TestSlackImportBringsNothingBack(t *testing.T) {
 
 	expectTexts(t, "the links", w.importFiles(export, "--include-deleted"), "\nslack-u2,", "\ncynthia,")
 	w.expect("admin", "GET /rooms/old", "", "public")
+}
+
+func TestSlackImportChecksTheLimitsOfATenantFirst(t *testing.T) {
+	t.Parallel()
+	w := newWorkspace(t)
+	export := exportFiles{
+		"users.json": `[{"id":"U1","name":"ann"},{"id":"U2","name":"bob"},
+			{"id":"U3","name":"gone","deleted":true},{"id":"U4","name":"left","deleted":true}]`,
+		"channels.json":        `[{"id":"C1","name":"team","members":["U1","U3"]}]`,
+		"dms.json":             `[{"id":"D1","members":["U1","U3"]}]`,
+		"team/2023-10-01.json": `[{"user":"U3","ts":"1000000000.000100","text":"mine","files":[{"id":"F1","name":"a.txt"}]}]`,
+		"__uploads/F1/a.txt":   "8 bytes.",
+	}
+	export.say("D1", "U3", "goodbye")
+	dir := w.writeExport(export)
+	w.expect("admin", "PUT /namespaces/acme", `{}`, `"created":true`)
+	w.admin = webtest.Login(t, w.Web, "acme/admin", "x")
+	for limits, want := range map[string]string{
+		`{"max_users":2,"max_file_bytes":8}`: "needs 2 more users, and max_users leaves 1",
+		`{"max_users":3,"max_file_bytes":7}`: "have 8 bytes, and max_file_bytes leaves 7",
+	} {
+		w.expect("admin", "PUT /namespaces/acme", limits, "max_users")
+		for _, flag := range []string{"--dry-run", "--dry-run=false"} {
+			out, _ := w.command(dir, flag).CombinedOutput()
+			expectTexts(t, flag, string(out), want, "Nothing was imported")
+		}
+		w.expect("admin", "GET /namespaces/acme/usage", "", `"users":1,"rooms":0`)
+	}
+	w.expect("admin", "PUT /namespaces/acme", `{"max_users":3,"max_file_bytes":8}`, "max_users")
+	for range 2 {
+		w.run(w.command(dir), "imported")
+	}
+	w.expect("admin", "GET /namespaces/acme/usage", "", `"users":3,"rooms":2,"messages":2`)
+	w.expect("acme/ann", "GET /rooms/dm~ann~gone/messages", "", "goodbye")
+	w.expect("acme/admin", "PATCH /users/gone", `{"disabled":false}`, code("limit"), "max_users")
 }
