@@ -41,7 +41,7 @@ var jsonFormat = huma.Format{
 	Unmarshal: func(b []byte, v any) error {
 		b = textfile.UTF8(b)
 		if !utf8.Valid(b) { // encoding/json would replace invalid bytes
-			return errors.New("JSON must be UTF-8")
+			return errors.New("JSON must be UTF-8; if it comes from a file, save that as UTF-8")
 		}
 		if err := rpc.Decode(b, v); err != nil {
 			return err

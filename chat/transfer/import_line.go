@@ -112,7 +112,7 @@ func announcesFiles(b []byte) bool {
 // strictLine decodes a line of JSON and refuses unknown keys.
 func strictLine(b []byte, into any) error {
 	if !utf8.Valid(b) {
-		return errors.New("it is not UTF-8")
+		return errors.New("it is not UTF-8; save the file as UTF-8")
 	}
 	return rpc.ReadObject(b, into)
 }

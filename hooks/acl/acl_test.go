@@ -84,7 +84,7 @@ func TestRules(t *testing.T) {
 }
 
 func TestWrongLinesAreNamed(t *testing.T) {
-	lines := []string{"user", "topic", "topic read", "topic reed a", "pattern a/#/b", "allow a"}
+	lines := []string{"user", "topic", "topic read", "topic reed a", "pattern a/#/b", "allow a", "topic deny caf\xe9"}
 	_, err := parse("acl", "\n"+strings.Join(lines, "\n"))
 	for i, line := range lines {
 		if err == nil || !strings.Contains(err.Error(), fmt.Sprintf("acl:%d: ", i+2)) {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 
 	"github.com/madang-chat/madang/internal/textfile"
 	"github.com/madang-chat/madang/internal/wildcard"
@@ -70,6 +71,8 @@ func parse(path, text string) (*File, error) {
 		switch {
 		case word == "" || word[0] == '#':
 			continue
+		case !utf8.ValidString(line):
+			err = errors.New("the line is not UTF-8, so it would match nothing; save the file as UTF-8")
 		case word == "user":
 			if user = rest; user == "" {
 				err = errors.New("user must be followed by a name")
