@@ -72,6 +72,8 @@ type stage struct {
 	first  map[hall]uint64 // seq of the owner's message
 	files  map[hall]string // id of a picture of the owner; see firstFile
 	made   int             // number of rooms and users that calls have created
+
+	headers map[role][]string
 }
 
 func newStage(t testing.TB, set ...string) *stage {
@@ -80,13 +82,17 @@ func newStage(t testing.TB, set ...string) *stage {
 	for _, r := range cast {
 		s.tokens[r] = s.token(r)
 	}
+	s.furnishAll()
+	return s
+}
+
+func (s *stage) furnishAll() {
 	s.must(admin, "POST /users", map[string]any{"user": registered, "password": "a password"})
 	for _, h := range halls {
 		if h != nowhere {
 			s.furnish(h)
 		}
 	}
-	return s
 }
 
 func (s *stage) token(r role) string {
@@ -158,7 +164,7 @@ func (s *stage) ask(r role, op string, params map[string]any) (status int, answe
 	if op == "PUT /rooms/{room}/uploads" {
 		op += "?size=2&name=" // The file is the body {}, and its name is the question mark that Ask appends.
 	}
-	return webtest.Caller{Addr: s.Addr("web"), Token: s.tokens[r]}.Ask(s.t, op, params)
+	return webtest.Caller{Addr: s.Addr("web"), Token: s.tokens[r], Headers: s.headers[r]}.Ask(s.t, op, params)
 }
 
 // dial connects a role with an MQTT client.

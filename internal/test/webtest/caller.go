@@ -17,6 +17,8 @@ import (
 type Caller struct {
 	Addr  string // host:port of the web listener
 	Token string
+
+	Headers []string // of each request, as for Send
 }
 
 // Login returns a Caller with a token from POST /auth/login.
@@ -76,7 +78,7 @@ func (c Caller) Send(t testing.TB, line, body string, headers ...string) (status
 	if c.Token != "" {
 		req.Header.Set("Authorization", "Bearer "+c.Token)
 	}
-	for _, h := range headers {
+	for _, h := range append(headers, c.Headers...) {
 		name, value, _ := strings.Cut(h, ": ")
 		req.Header.Add(name, value)
 	}
