@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"fmt"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -12,6 +14,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
@@ -352,4 +355,44 @@ func TestFollowersOfASaturatedLeaderShareItsCapacity(t *testing.T) {
 			wait()
 		}
 	})
+}
+
+// The key has 20 times the rate of a user, and must still take turns like one.
+func TestFloodingKeyTakesTurnsLikeAUser(t *testing.T) {
+	t.Parallel()
+	key, line, _ := auth.NewServiceKey("backend", "chat", auth.ScopeAdmin)
+	keys := filepath.Join(t.TempDir(), "keys")
+	if err := os.WriteFile(keys, []byte(line), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	slowestBeside := func(flooder mqtttest.Options) (slowest time.Duration) {
+		sim.Always(t, func(t *testing.T) {
+			n := startSlowNode(t, "auth.service_keys_file="+keys)
+			light := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "ann"})
+			light.Say("lobby", "first")
+			var flood sync.WaitGroup
+			defer flood.Wait()
+			for i := range 4 {
+				flooder.ClientID, flooder.Hears = fmt.Sprint("flood", i), 5*time.Minute
+				c := mqtttest.Dial(t, n.At(), flooder)
+				for range 1000 {
+					flood.Go(func() { _, _ = c.TryPublish(mqtttest.Message(chat.SendTopic("lobby"), loadText, 1)) })
+				}
+			}
+			sim.Sleep(t, 4*time.Second)
+			for range 30 {
+				sim.Sleep(t, 170*time.Millisecond)
+				began := time.Now()
+				light.Say("lobby", "hello")
+				slowest = max(slowest, time.Since(began))
+			}
+		})
+		return slowest
+	}
+	ofUser := slowestBeside(mqtttest.Options{User: "bob"})
+	ofKey := slowestBeside(mqtttest.Options{User: "-", Password: key})
+	t.Logf("the slowest message takes %v beside a user, and %v beside a key", ofUser, ofKey)
+	if ofKey == 0 || max(ofUser, ofKey) > time.Second {
+		t.Error("a flood takes more than its turn")
+	}
 }
