@@ -151,6 +151,12 @@ func (t *tx) dispatch(c command.Command) command.Result {
 		return t.clear(c)
 	case *command.Moderate:
 		return t.moderate(c)
+	case *command.ChangeMembers:
+		return t.changeMembers(c)
+	case *command.FillChild:
+		return t.fillChild(c)
+	case *command.Annotate:
+		return t.annotate(c)
 	case *command.DeleteMessages:
 		return t.deleteMessages(c)
 	case *command.PublishDeletions:

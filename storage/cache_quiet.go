@@ -147,8 +147,9 @@ func (c *cachedRoom) peek() *Room {
 }
 
 // flags returns the fields of a member that are packed as bits.
-func (m *cachedMember) flags() [4]*bool {
-	return [...]*bool{&m.knowsMember, &m.knowsMark, &m.hasMark, &m.member.IsManaged}
+func (m *cachedMember) flags() [6]*bool {
+	x := &m.member
+	return [...]*bool{&m.knowsMember, &m.knowsMark, &m.hasMark, &x.IsManaged, &x.IsQuiet, &x.IsHidden}
 }
 
 func (m *cachedMember) appendTo(b []byte) []byte {

@@ -93,7 +93,7 @@ func (r *MarkedRoom) Badge(now int64) uint64 {
 	case command.NotifyAll:
 		return max(r.Unread, countIf(ch.MarkedUnread))
 	case command.NotifyMentions:
-		return max(r.Mark.Mentions(r.Room, now), countIf(ch.MarkedUnread))
+		return max(r.Mentions, countIf(ch.MarkedUnread))
 	}
 	return 0
 }

@@ -100,6 +100,9 @@ func (r *Room) Version() string {
 	if r.MinLevel > 0 || r.NoRepeats {
 		sum = digest("%s raids %d %t", sum, r.MinLevel, r.NoRepeats)
 	}
+	if r.MentionAll != command.MentionAllDefault {
+		sum = digest("%s mention_all %d", sum, r.MentionAll)
+	}
 	return sum + "." + strconv.FormatUint(r.Head.Seq, 10)
 }
 

@@ -87,7 +87,9 @@ func (t *tx) setMember(d *draft, user string, m command.Member) {
 	}
 	if joins := m.Role != ""; joins != (was.Role != "") {
 		t.beginMark(d, user, joins, m.Since)
-		t.stampRoom(d) // rows have the number of members
+		if d.settings.joinChangesRows() {
+			t.stampRoom(d) // rows have the number of members
+		}
 	}
 	t.stampMember(t.mark(d, user))
 	if m.Role != "" || m.Banned > t.now {
@@ -115,11 +117,13 @@ func (t *tx) setMember(d *draft, user string, m command.Member) {
 		d.members[user] = command.Member{} // the same value as read from the store
 	}
 	if (m.Role != "") != (was.Role != "") {
-		t.changed.Members = append(t.changed.Members, MemberChange{Room: d.key, User: user, Role: m.Role, Since: m.Since})
+		change := MemberChange{Room: d.key, User: user, Role: m.Role, Since: m.First()}
+		t.changed.Members = append(t.changed.Members, change)
 		if d.settings.IsManaged {
 			t.updatePair(d)
 		}
 	}
+	t.copyToChildren(d, user, was, m)
 }
 
 func (t *tx) writeDraft(d *draft) {

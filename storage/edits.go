@@ -8,7 +8,7 @@ import (
 // addEdit adds an edit to the fold of its message, and stores the fold.
 func (t *tx) addEdit(d *draft, f *Fold, edit *Entry) {
 	t.unlistStream(d.key, f.Seq)
-	f.Edits = append(f.Edits, edit.Seq)
+	f.Edits, f.Annotations = append(f.Edits, edit.Seq), nil
 	d.lastEdited = max(d.lastEdited, f.Seq)
 	if t.has(since.FullEdits) && text.Member(edit.JSON, "mentions") != nil {
 		f.MentionsEdit = edit.Seq

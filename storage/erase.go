@@ -134,7 +134,7 @@ func (t *tx) countReplyRemoved(d *draft, e *Entry) {
 
 // storeFold stores a fold, or deletes it if it is empty.
 func (t *tx) storeFold(k RoomKey, f *Fold) {
-	if len(f.Edits) == 0 && len(f.Reactions) == 0 && f.Replies == 0 {
+	if len(f.Edits) == 0 && len(f.Reactions) == 0 && f.Replies == 0 && f.Annotations == nil {
 		t.del(foldKey(k, f.Seq))
 		return
 	}

@@ -37,6 +37,8 @@ type Fold struct {
 	// The newest edits that have mentions and meta; 0 = those of the message hold. From level 3 on.
 	MentionsEdit uint64 `cbor:"90,keyasint,omitempty"`
 	MetaEdit     uint64 `cbor:"91,keyasint,omitempty"`
+
+	Annotations []byte `cbor:"92,keyasint,omitempty"` // a JSON object; from level 9 on
 }
 
 // Reaction is an emoji and the number of users who reacted with it.

@@ -15,8 +15,8 @@ func (st *settings) FirstVisible(m command.Member, readsEarlier bool) (seq uint6
 	if m.Role == "" {
 		return 0
 	}
-	if st.HistoryFrom > 0 && m.Since >= st.HistoryFrom && !readsEarlier {
-		seq = m.Since
+	if st.HistoryFrom > 0 && m.Since+countIf(m.IsHidden) >= st.HistoryFrom && !readsEarlier {
+		seq = m.First()
 	}
 	if m.Cleared > 0 {
 		seq = max(seq, m.Cleared+1)

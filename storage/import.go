@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"slices"
@@ -124,7 +125,9 @@ func (t *tx) importLine(d *draft, p *Imported, l *command.ImportLine, c *command
 		return t.importEntry(d, l.Entry, p.Base)
 	case l.State != nil:
 		return t.importState(d, l.State)
+	case l.Member != nil && p.Room.Parent != "": // A child gets those of its parent.
 	case l.Member != nil:
+		l.Member.Member.IsHidden = l.Member.Member.IsQuiet && p.Room.HistoryFrom > 0
 		return t.importMember(d, l.Member)
 	case l.Mark != nil:
 		if t.member(d, l.Mark.User).Role != "" {
@@ -135,8 +138,10 @@ func (t *tx) importLine(d *draft, p *Imported, l *command.ImportLine, c *command
 		t.importThreadMark(d, l.ThreadMark)
 	case l.Reaction != nil:
 		t.importReaction(d, l.Reaction.Seq, l.Reaction.User, l.Reaction.Emoji)
+	case l.Annotation != nil:
+		t.importAnnotation(d, l.Annotation)
 	case l.End:
-		t.openImported(d, p, c.ExportedAt)
+		return t.openImported(d, p, c.ExportedAt)
 	default:
 		return refused("this version does not know this kind of line")
 	}
@@ -144,7 +149,10 @@ func (t *tx) importLine(d *draft, p *Imported, l *command.ImportLine, c *command
 }
 
 // openImported gives a room its settings at the end of its import.
-func (t *tx) openImported(d *draft, p *Imported, exportedAt int64) {
+func (t *tx) openImported(d *draft, p *Imported, exportedAt int64) command.Result {
+	if bad := t.checkParent(d, p.Room.Kind, p.Room.Parent); bad.Outcome != command.Done {
+		return bad
+	}
 	r, st := p.Room, d.changeSettings()
 	t.addDirectUsers(d, exportedAt)
 	st.Kind, st.Guest, st.Frozen, st.Slow = r.Kind, r.Guest, r.Frozen, max(r.Slow, 0)
@@ -153,6 +161,7 @@ func (t *tx) openImported(d *draft, p *Imported, exportedAt int64) {
 	}
 	st.HistoryFrom, st.MaxLength, st.NoFiles = min(r.HistoryFrom, d.head.Seq+1), r.MaxLength, r.NoFiles
 	st.MinLevel, st.NoRepeats = max(r.MinLevel, 0), r.NoRepeats
+	st.IsQuiet, st.MentionAll = r.IsQuiet, r.MentionAll
 	d.setPair(st.Pair) // The room was private during its import.
 	st.Pinned = slices.DeleteFunc(slices.Clone(r.Pinned), func(seq uint64) bool {
 		e, _ := t.referencedMessage(d, seq)
@@ -163,7 +172,11 @@ func (t *tx) openImported(d *draft, p *Imported, exportedAt int64) {
 	t.importOwnMessages(d)
 	d.accessChanged, d.described = true, true
 	t.stampRoom(d)
+	if r.Parent != "" {
+		t.adopt(d, r.Parent)
+	}
 	p.Room = nil
+	return command.Result{}
 }
 
 func (t *tx) importRoom(d *draft, p *Imported, r *command.ImportRoom, by command.Actor) command.Result {
@@ -186,6 +199,10 @@ func (t *tx) importSettings(d *draft, p *Imported, r *command.ImportRoom) comman
 		return refused("there is no such room")
 	case !r.Notify.Known():
 		return unknownNotify()
+	case !r.MentionAll.Known():
+		return unknownMentionAll()
+	case (r.IsQuiet || r.Parent != "") && !r.IsManaged:
+		return refused("only a managed room can be quiet or have a parent")
 	case r.HistoryFrom > 0 && r.Kind != command.Private:
 		return refused("only a private room can hide its history from new members")
 	case r.IsManaged && (r.Kind == command.Direct || r.Owner != ""):
@@ -198,6 +215,7 @@ func (t *tx) importSettings(d *draft, p *Imported, r *command.ImportRoom) comman
 		return command.Result{Outcome: command.Forbidden, Detail: "a name has a character that names must not have"}
 	}
 	attributes, bad := mergeAttributes("room", nil, r.Attributes)
+	bad = cmp.Or(bad, t.checkParent(d, r.Kind, r.Parent))
 	if bad.Outcome != command.Done {
 		return bad
 	}

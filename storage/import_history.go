@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/madang-chat/madang/storage/command"
@@ -36,13 +37,14 @@ func (t *tx) importHistory(c *command.ImportHistory) command.Result {
 		return r
 	}
 	r := t.importMessages(d, &p, c)
-	for i := 0; i < len(c.Members) && r.Outcome == command.Done; i++ {
+	isChild := d.settings.Parent != "" || (p.Room != nil && p.Room.Parent != "")
+	for i := 0; i < len(c.Members) && r.Outcome == command.Done && !isChild; i++ {
 		r = t.importReader(d, p.History, c.Members[i])
 	}
 	if c.End && r.Outcome == command.Done {
 		if p.History.FirstN = 0; p.Room != nil {
 			p.Room.Pinned = d.settings.Pinned
-			t.openImported(d, &p, 0)
+			r = cmp.Or(t.openImported(d, &p, 0), r)
 		} else if t.has(since.ImportedMarks) {
 			t.importMentions(d)
 			t.importOwnMessages(d)
@@ -138,6 +140,7 @@ func (t *tx) importReader(d *draft, h *ImportedHistory, c command.HistoryMember)
 		// A hidden history begins with the entry Since, which must therefore be the member's own.
 		if t.has(since.ManagedHistory) && d.settings.HistoryFrom > 0 {
 			member.Since = t.system(d, command.Actor{User: c.User}, c.Role, "joined").Seq
+			member = d.arriving(member)
 		}
 		t.setImportedMember(d, c.User, member)
 		if hasMark && d.settings.HistoryFrom == 0 {

@@ -49,6 +49,9 @@ func (by renumbering) line(l command.ImportLine) *command.ImportLine {
 	case l.ThreadMark != nil:
 		l.ThreadMark = new(*l.ThreadMark)
 		by.shift(&l.ThreadMark.Thread, &l.ThreadMark.Seq)
+	case l.Annotation != nil:
+		l.Annotation = new(*l.Annotation)
+		by.shift(&l.Annotation.Seq)
 	case l.Reaction != nil:
 		l.Reaction = new(*l.Reaction)
 		by.shift(&l.Reaction.Seq)

@@ -57,6 +57,7 @@ const (
 	prefixInvited       = '0'
 	prefixInvitation    = '1'
 	prefixDeletingRoom  = '2'
+	prefixFilling       = '-'
 	prefixNamingRoom    = 'I'
 	prefixNamingSection = '3'
 	prefixPurged        = '4'

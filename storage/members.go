@@ -2,7 +2,7 @@ package storage
 
 import (
 	"fmt"
-	"maps"
+	"math"
 	"slices"
 
 	"github.com/madang-chat/madang/storage/command"
@@ -35,12 +35,16 @@ func (t *tx) join(c *command.Join) command.Result {
 	if d.settings.Kind == command.Direct { // not even an admin can join it
 		return directKeepsItsTwo()
 	}
+	if d.settings.Parent != "" {
+		return d.hasMembersOfParent()
+	}
 	if r := t.checkMemberLimit(d, c.MaxMembers); r.Outcome != command.Done {
 		return r
 	}
 	d.changeSettings().Members++
 	e := t.system(d, c.By, command.RoleMember, "joined")
 	m := command.Member{Role: command.RoleMember, Since: e.Seq, At: t.now, Muted: was.Muted, MuteSeq: was.MuteSeq}
+	m = d.arriving(m)
 	m.Consent = t.consentOf(d, c.By.User, c.By.User)
 	t.setMember(d, c.By.User, m)
 	if invitation != nil {
@@ -64,6 +68,9 @@ func (t *tx) leave(c *command.Leave) command.Result {
 	if d.settings.IsManaged && !c.By.Admin {
 		return governedByBackend("you cannot leave it, but you can hide it with list.set")
 	}
+	if d.settings.Parent != "" {
+		return d.hasMembersOfParent()
+	}
 	d.changeSettings().Members--
 	e := t.system(d, c.By, was.Role, "left")
 	t.keepCleared(d, c.By.User, was)
@@ -72,23 +79,25 @@ func (t *tx) leave(c *command.Leave) command.Result {
 }
 
 // usersIn returns the users with a record in the room, in byte order and with the changes of this batch.
-func (t *tx) usersIn(d *draft) []string {
-	all := map[string]bool{}
-	prefix := key(prefixMember, d.key.NS, d.key.Room)
-	if err := kv.Scan(t.s.db, prefix, nil, func(k, _ []byte) (bool, error) {
-		all[string(k[len(prefix):])] = true
-		return true, nil
-	}); err != nil {
-		t.fail(err)
-	}
-	for u, m := range d.members {
-		if m.Known() {
-			all[u] = true
-		} else {
-			delete(all, u)
+func (t *tx) usersIn(d *draft) []string { return t.usersAfter(d, "", math.MaxInt) }
+
+// usersAfter is usersIn for the first n users after a name.
+func (t *tx) usersAfter(d *draft, after string, n int) (users []string) {
+	prefix, isAfter := memberKey(d.key, ""), func(user string) bool { return after == "" || user > after }
+	t.fail(kv.Scan(t.s.db, prefix, memberKey(d.key, after), func(k, _ []byte) (bool, error) {
+		user := string(k[len(prefix):])
+		if _, isChanged := d.members[user]; !isChanged && isAfter(user) {
+			users = append(users, user)
+		}
+		return len(users) < n, nil
+	}))
+	for user, m := range d.members {
+		if m.Known() && isAfter(user) {
+			users = append(users, user)
 		}
 	}
-	return slices.Sorted(maps.Keys(all))
+	slices.Sort(users)
+	return users[:min(len(users), n)]
 }
 
 // checkMemberLimit refuses another member if the room is at the limit.

@@ -47,7 +47,7 @@ func withoutMentions(all []mention, isGone func(mention) bool) []mention {
 	return slices.DeleteFunc(slices.Clone(all), isGone)
 }
 
-// Mentions returns the number of the member's unread mentions at a log time, without expired and trimmed messages.
+// Mentions returns the number of unread mentions of the member by name at a log time, without expired and trimmed ones.
 func (m *Mark) Mentions(r *Room, now int64) (n uint64) {
 	for _, x := range m.mentions() {
 		n += countIf(x.seq >= r.Head.First && !x.hasExpired(now))
@@ -80,6 +80,9 @@ func mentionsIn(entry []byte) []string {
 // mention notifies the members among users of a message. by is the message itself, or the edit that names them. It leaves
 // out members from whom the message is hidden.
 func (t *tx) mention(d *draft, from command.Actor, users []string, message, by *Entry) {
+	if t.namesEverybody(users) {
+		t.addRoomMention(d, message)
+	}
 	for i, u := range users[:min(len(users), maxMentions)] {
 		if m := t.member(d, u); slices.Contains(users[:i], u) || m.Role == "" || message.Seq < d.settings.FirstVisible(m, false) {
 			continue
@@ -120,7 +123,11 @@ func (t *tx) importMentions(d *draft) {
 			continue
 		}
 		f := t.fold(d.key, seq)
-		for _, u := range t.currentMentions(d, e, &f) {
+		users := t.currentMentions(d, e, &f)
+		if t.namesEverybody(users) {
+			t.addRoomMention(d, e)
+		}
+		for _, u := range users {
 			if t.has(since.ImportedMarks) && t.isReadInThread(d, u, seq) {
 				continue
 			}
@@ -134,6 +141,9 @@ func (t *tx) importMentions(d *draft) {
 
 // removeMention removes the unread mention of a user in a message, if there is one.
 func (t *tx) removeMention(d *draft, user string, seq uint64) {
+	if user == command.Everybody {
+		t.endRoomMentions(d, seq, seq)
+	}
 	t.removeMentions(d, user, func(x mention) bool { return x.seq == seq })
 }
 

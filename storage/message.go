@@ -65,6 +65,9 @@ func (t *tx) appendMessage(c *command.Append) command.Result {
 	if r := d.settings.checkContent(c, role, isViewer); r.Outcome != command.Done {
 		return r
 	}
+	if r := t.checkRoomMention(d, c, role); r.Outcome != command.Done {
+		return r
+	}
 	if c.TTL > 0 && d.isOnHold() {
 		return d.checkHold("a message cannot have a ttl")
 	}

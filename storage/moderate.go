@@ -112,6 +112,9 @@ func (t *tx) moderate(c *command.Moderate) command.Result {
 	}
 	var m command.Member
 	if a.user {
+		if d.settings.Parent != "" {
+			return d.hasMembersOfParent()
+		}
 		if c.User == "" {
 			return command.Result{Outcome: command.NotFound, Detail: "user is missing"}
 		}
@@ -140,16 +143,22 @@ func (t *tx) moderate(c *command.Moderate) command.Result {
 	if c.Reason != "" {
 		tail = command.AppendString(append(tail, `,"reason":`...), c.Reason)
 	}
-	e := t.push(d, TypeSystem, c.By, "", t.member(d, c.By.User).Role, append(tail, '}'), 0)
+	var e *Entry
+	if role := t.member(d, c.By.User).Role; isOfMembers(c.Act) {
+		e = t.pushMemberChange(d, c.By, role, append(tail, '}'))
+	} else {
+		e = t.push(d, TypeSystem, c.By, "", role, append(tail, '}'), 0)
+	}
 	r := command.Result{Seq: e.Seq, TS: e.TS}
 	if did.after != nil {
 		r.Outbox = did.after(e)
 	}
+	deleted, skipped := t.beginBulkDeletions(d, c, e)
 	t.audit(d, e, AuditRecord{
 		By: c.By.User, Act: string(c.Act), User: c.User, Reason: c.Reason, Until: did.until, Seconds: did.seconds,
-		Role: c.Role, Target: c.Target, Level: c.Level, DeleteSeconds: t.beginBulkDeletion(d, c, e),
+		Role: c.Role, Target: c.Target, Level: c.Level, DeleteSeconds: deleted,
 	})
-	return r
+	return r.WithRefusals(skipped)
 }
 
 // endTime returns the log time at which a restriction of that many seconds ends; 0 = Forever.
@@ -290,7 +299,8 @@ func (t *tx) kick(d *draft, c *command.Moderate, m command.Member) (*actResult, 
 	}
 	return &actResult{after: func(e *Entry) uint64 {
 		n := newNotification(InboxRemoved, d.key, c.By, c.User, e.Seq, []byte(`,"event":"removed"`)).withReason(c.Reason)
-		return t.endMembership(d, c.User, m, command.Member{Since: e.Seq, At: t.now, Muted: m.Muted, MuteSeq: m.MuteSeq}, n)
+		left := command.Member{Since: e.Seq, At: t.now, Muted: m.Muted, MuteSeq: m.MuteSeq}
+		return t.endMembership(d, c.User, m, left, d.unlessQuiet(n))
 	}}, command.Result{}
 }
 
@@ -316,8 +326,8 @@ func (t *tx) setRole(d *draft, c *command.Moderate, m command.Member) (*actResul
 		m.Role = c.Role
 		t.setMember(d, c.User, m)
 		return t.queueFollowUp(&outboxItem{
-			Room: d.key, User: c.User, Role: m.Role, Seq: m.Since, At: m.At, Quiet: true,
-			Note: newNotification(InboxRole, d.key, c.By, c.User, e.Seq, extra),
+			Room: d.key, User: c.User, Role: m.Role, Seq: m.First(), At: m.At, Quiet: true,
+			Note: d.unlessQuiet(newNotification(InboxRole, d.key, c.By, c.User, e.Seq, extra)),
 		})
 	}}, command.Result{}
 }
@@ -351,10 +361,11 @@ func (t *tx) invite(d *draft, c *command.Moderate, m command.Member) (*actResult
 	}
 	return &actResult{after: func(e *Entry) uint64 {
 		d.changeSettings().Members++
-		m = command.Member{Role: command.RoleMember, Since: e.Seq, At: t.now, Muted: m.Muted, MuteSeq: m.MuteSeq}
+		m = d.arriving(command.Member{Role: command.RoleMember, Since: e.Seq, At: t.now, Muted: m.Muted, MuteSeq: m.MuteSeq})
 		m.Consent = t.consentOf(d, c.By.User, c.User)
 		t.setMember(d, c.User, m)
-		return t.queueMembership(d.key, c.User, m, newNotification(InboxInvited, d.key, c.By, c.User, e.Seq, nil).withReason(c.Reason))
+		n := newNotification(InboxInvited, d.key, c.By, c.User, e.Seq, nil).withReason(c.Reason)
+		return t.queueMembership(d.key, c.User, m, d.unlessQuiet(n))
 	}}, command.Result{}
 }
 

@@ -14,7 +14,7 @@ import (
 
 // A mute or ban can delete the recent messages of its user, and a clear those of all viewers. The command only stores a
 // record. The leader then finds the messages, newest first, and proposes them in pages. Each page moves the record, so
-// a new leader continues there.
+// a new leader continues there. The record of a child names the action in its parent.
 
 // MaxDeleteSeconds limits the age of the messages that a mute or ban deletes to seven days.
 const MaxDeleteSeconds = 7 * 24 * 60 * 60
@@ -41,21 +41,32 @@ func bulkDeletionKey(k RoomKey, action uint64) []byte {
 	return kv.AppendNumber(key(prefixBulkDeletion, k.NS, k.Room), action)
 }
 
-// beginBulkDeletion stores the record if the action asks for it, and returns the seconds that it covers.
-func (t *tx) beginBulkDeletion(d *draft, c *command.Moderate, action *Entry) (seconds int64) {
+// beginBulkDeletions stores the records for a room and its children, if the action asks for them. It returns the seconds
+// that they cover, and the children that are on hold.
+func (t *tx) beginBulkDeletions(d *draft, c *command.Moderate, action *Entry) (seconds int64, held []command.Refusal) {
 	isClear := c.Act == command.ActClear
 	if c.DeleteSeconds <= 0 || (c.Act != command.ActMute && c.Act != command.ActBan && !isClear) {
-		return 0
+		return 0, nil
 	}
 	seconds = min(c.DeleteSeconds, MaxDeleteSeconds)
-	job := bulkDeletion{Since: action.TS - seconds*1000, Before: action.Seq, IsClear: isClear}
-	job.IsThorough = isClear || (t.has(since.RaidRules) && d.settings.IsPublicManaged())
-	if !c.By.Admin && !isClear {
-		job.First = d.settings.FirstVisible(t.member(d, c.By.User), false)
+	begin := func(in *draft, before uint64) {
+		job := bulkDeletion{Since: action.TS - seconds*1000, Before: before, IsClear: isClear}
+		job.IsThorough = isClear || (t.has(since.RaidRules) && in.settings.IsPublicManaged())
+		if !c.By.Admin && !isClear {
+			job.First = in.settings.FirstVisible(t.member(in, c.By.User), false)
+		}
+		t.set(bulkDeletionKey(in.key, action.Seq), encodeRecord(job))
 	}
-	t.set(bulkDeletionKey(d.key, action.Seq), encodeRecord(job))
+	begin(d, action.Seq)
+	for _, name := range d.settings.Children {
+		if child := t.relative(d, name); child.isOnHold() {
+			held = append(held, command.Refusal{Name: name, Outcome: command.Forbidden})
+		} else {
+			begin(child, child.head.Seq+1)
+		}
+	}
 	t.changed.Deletions = true
-	return seconds
+	return seconds, held
 }
 
 // restrictedBy returns the user of a mute or ban, or "" if that user was deleted. All deleted users share one name.
@@ -100,8 +111,9 @@ func (t *tx) deleteMessages(c *command.DeleteMessages) command.Result {
 	if r := d.checkHold("this deletion waits"); r.Outcome != command.Done {
 		return r
 	}
-	if c.Action >= d.head.First { // Otherwise retention has removed the action, and all messages before it.
-		if action := t.entry(d, c.Action); action != nil {
+	acted := t.room(d.room().Roster())
+	if c.Action >= acted.head.First { // Otherwise retention has removed the action, and all messages before it.
+		if action := t.entry(acted, c.Action); action != nil {
 			t.deleteCovered(d, job, action, c.Seqs)
 			t.deleteReactions(d, job, action, c.Reactions)
 		}
@@ -204,10 +216,18 @@ func (t *tx) deleteReactions(d *draft, job *bulkDeletion, action *Entry, reactio
 	}
 }
 
-// IsDeletingMessages reports whether the action with this seq has further messages to delete.
+// IsDeletingMessages reports whether the action with this seq has further messages to delete, also in children.
 func (s *Store) IsDeletingMessages(k RoomKey, action uint64) (bool, error) {
-	b, err := s.read(bulkDeletionKey(k, action))
-	return b != nil, err
+	r, err := s.Room(k)
+	if r == nil {
+		return false, err
+	}
+	for _, room := range append([]string{k.Room}, r.Children...) {
+		if b, err := s.read(bulkDeletionKey(RoomKey{NS: k.NS, Room: room}, action)); b != nil || err != nil {
+			return b != nil, err
+		}
+	}
+	return false, nil
 }
 
 // BulkDeletions returns at most limit unfinished deletions of each namespace, as commands for FillPage.
@@ -233,7 +253,7 @@ func (s *Store) FillPage(page *command.DeleteMessages) error {
 	if r == nil {
 		return err
 	}
-	action, err := s.storedEntry(k, page.Action)
+	action, err := s.storedEntry(r.Roster(), page.Action)
 	if action == nil || (restrictedBy(action) == "" && !job.IsClear) {
 		return err
 	}

@@ -45,7 +45,7 @@ func outboxKey(id uint64) []byte { return kv.AppendNumber(key(prefixOutbox), id)
 // queueMembership adds the new state of a membership to the outbox, with a notification for the user (nil = none). It
 // returns the number of the item.
 func (t *tx) queueMembership(r RoomKey, user string, m command.Member, n *notification) uint64 {
-	return t.queueFollowUp(&outboxItem{Room: r, User: user, Role: m.Role, Seq: m.Since, At: m.At, Note: n})
+	return t.queueFollowUp(&outboxItem{Room: r, User: user, Role: m.Role, Seq: m.First(), At: m.At, Note: n})
 }
 
 func (t *tx) queueFollowUp(it *outboxItem) uint64 {

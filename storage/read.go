@@ -382,7 +382,7 @@ func (s *Store) Digest(k RoomKey) (Digest, error) {
 const lastMessageReads = 256
 
 // LastMessage returns the newest message of the room that is not silent, deleted, replaced or expired, and its newest
-// edit. It returns nil if the newest 256 entries contain no such message.
+// edit. It skips long runs of other entries, and returns nil after it has read 256 entries in vain.
 func (s *Store) LastMessage(k RoomKey) (last, edit *Entry, err error) {
 	r, err := s.Room(k)
 	if err != nil || r == nil || r.Head.N == r.Head.GoneN {
@@ -392,16 +392,25 @@ func (s *Store) LastMessage(k RoomKey) (last, edit *Entry, err error) {
 	if newest := v.Message(r.Head.Seq); newest != nil && newest.HasPreview() { // An edit would be a later entry.
 		return newest, nil, nil
 	}
-	for e, err := range v.Backward(r.Head.Seq+1, lastMessageReads) {
-		if err != nil {
+	for before, left := r.Head.Seq+1, lastMessageReads; left > 0; {
+		page, err := v.PageBefore(before, min(firstChunk+lastMessageReads-left, left, 4*firstChunk), scanBytes)
+		if len(page) == 0 {
 			return nil, nil, err
 		}
-		if e.HasPreview() {
-			f, err := s.Fold(k, e.Seq)
-			if err == nil {
-				edit, err = s.EditOf(k, &f)
+		for _, e := range slices.Backward(page) {
+			if e.HasPreview() { // An ended message is a stub.
+				f, err := s.Fold(k, e.Seq)
+				if err == nil {
+					edit, err = s.EditOf(k, &f)
+				}
+				return e, edit, err
 			}
-			return e, edit, err
+		}
+		before, left = page[0].Seq, left-len(page)
+		if len(page) > firstChunk && !slices.ContainsFunc(page, (*Entry).Message) {
+			if before, err = v.AfterMessage(&r.Head, page[0]); err != nil {
+				return nil, nil, err
+			}
 		}
 	}
 	return nil, nil, nil

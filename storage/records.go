@@ -199,6 +199,11 @@ func roomRecords() []recordKind {
 			deleteRoom: duty{by: "removeMembers"}, exportRoom: isDelivery,
 			deleteUser: duty{by: "removeMembers"}, exportUser: isDelivery, endMessage: noMessage,
 		},
+		{ // - ns 00 room 00: progress of copying the users of a parent to its new child (children.go)
+			prefix: string(prefixFilling), owner: ofRoom, cbor: []any{filling{}}, check: isRecord[filling],
+			deleteRoom: duty{run: (*tx).disown}, exportRoom: isDelivery,
+			deleteUser: duty{by: "fillPage"}, exportUser: isDelivery, endMessage: noMessage,
+		},
 		{ // ! ns 00 room 00 seq: progress of deleting the messages that an action covers (moderate_delete.go)
 			prefix: string(prefixBulkDeletion), owner: ofRoom, cbor: []any{bulkDeletion{}}, isNumbered: true,
 			check: isRecord[bulkDeletion], deleteRoom: wholeRoom, exportRoom: isDelivery, endMessage: noMessage,
@@ -255,9 +260,10 @@ func roomRecords() []recordKind {
 			prefix: string(prefixCIDBySeq), onlyGrows: true, owner: ofRoom, check: (*verifier).cidBySeq, isNumbered: true,
 			deleteRoom: wholeRoom, exportRoom: isDerived, deleteUser: duty{by: "forgetCID"}, exportUser: isDerived, endMessage: findsRepeats,
 		},
-		{ // F ns 00 room 00 seq: edits, reactions and replies of a message (fold.go)
+		{ // F ns 00 room 00 seq: edits, reactions, replies and annotations of a message (fold.go)
 			prefix: string(prefixFold), owner: ofRoom, cbor: []any{Fold{}}, check: (*verifier).fold, isNumbered: true,
-			deleteRoom: duty{run: func(t *tx, x *deleteTarget) { t.deleteFolds(x.room.key, 0, ^uint64(0)) }}, exportRoom: isDerived,
+			deleteRoom: duty{run: func(t *tx, x *deleteTarget) { t.deleteFolds(x.room.key, 0, ^uint64(0)) }},
+			exportRoom: duty{line: "annotation", reason: "the rest counts or indexes other records"},
 			deleteUser: duty{by: "removeReaction"}, exportUser: isDerived,
 			endMessage: duty{run: func(t *tx, x *deleteTarget) { t.removeFold(x.room, x.message) }, reason: "the count of replies stays with the replies"},
 		},

@@ -75,12 +75,14 @@ func (t *tx) endRestrictions(c *command.EndRestrictions) command.Result {
 	switch {
 	case !d.exists():
 		return noRoom(c.Room)
+	case d.settings.Parent != "":
+		return d.hasMembersOfParent()
 	case len(c.Users) > MaxPageUsers:
 		return tooManyUsers()
-	case len(c.Users) < MaxPageUsers: // the room has no others
+	case len(c.Users) < d.settings.usersPerCommand(): // the room has no others
 		d.changeSettings().Swept = t.now
 	}
-	t.removeEndedRestrictions(d, c.Users)
+	t.removeEndedRestrictions(d, c.Users[:min(len(c.Users), d.settings.usersPerCommand())])
 	return command.Result{}
 }
 

@@ -119,6 +119,9 @@ func (t *tx) roomSet(c *command.RoomSet) command.Result {
 	if c.Notify != nil && !c.Notify.Known() {
 		return unknownNotify()
 	}
+	if c.MentionAll != nil && !c.MentionAll.Known() {
+		return unknownMentionAll()
+	}
 	kind, guest := d.settings.Kind, d.settings.Guest
 	if c.Kind != nil {
 		kind = *c.Kind
@@ -173,6 +176,7 @@ func (t *tx) roomSet(c *command.RoomSet) command.Result {
 	}
 	setIfGiven(&st.MaxLength, c.MaxLength)
 	setIfGiven(&st.NoFiles, c.NoFiles)
+	setIfGiven(&st.MentionAll, c.MentionAll)
 	t.appendFeedChange(d, FeedUpdated, c.By.User)
 	return command.Result{Seq: d.head.Seq}
 }
@@ -189,11 +193,11 @@ func (t *tx) attributesAfter(d *draft, changes []command.Attribute) ([]command.A
 	return next, r
 }
 
-// system appends a system entry, with the acting user as sender.
+// system records that the acting user has joined or left.
 func (t *tx) system(d *draft, by command.Actor, role Role, event string) *Entry {
 	tail := append([]byte(`,"data":{"event":"`), event...)
 	tail = append(append(append(tail, `","user":"`...), by.User...), `"}`...)
-	return t.push(d, TypeSystem, by, "", role, tail, 0)
+	return t.pushMemberChange(d, by, role, tail)
 }
 
 // settings are the stored settings of a room.
@@ -253,6 +257,13 @@ type settings struct {
 	HeldAt            int64 `cbor:"120,keyasint,omitempty"` // log time at which an admin put the room on hold; 0 = no hold
 
 	Rewrites uint64 `cbor:"121,keyasint,omitempty"` // number of changes to stored entries that no later entry reports
+
+	// Since level 9. The slices are immutable once stored.
+	IsQuiet      bool               `cbor:"122,keyasint,omitempty"` // a change of members appends no entry
+	Parent       string             `cbor:"123,keyasint,omitempty"` // the room whose members this one has
+	Children     []string           `cbor:"124,keyasint,omitempty"` // in the order of their creation
+	MentionAll   command.MentionAll `cbor:"125,keyasint,omitempty"`
+	RoomMentions []roomMention      `cbor:"126,keyasint,omitempty"` // by seq
 }
 
 // Room is an immutable snapshot of a room: its settings and its head. Its slices must not be changed.

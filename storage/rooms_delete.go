@@ -21,6 +21,9 @@ func (t *tx) roomDelete(c *command.RoomDelete) command.Result {
 	if r := t.checkRoomDeletion(d, c.By); r.Outcome != command.Done {
 		return r
 	}
+	if children := d.settings.Children; len(children) > 0 {
+		return refused("the room has %d children, such as %q; delete them first", len(children), children[0])
+	}
 	t.deleteRecords(&deleteTarget{room: d, by: c.By, isPaged: t.has(since.PagedDeletion) &&
 		d.settings.users() > MaxPageUsers})
 	t.appendFeedChange(d, FeedDeleted, c.By.User)
@@ -52,7 +55,8 @@ func (t *tx) deleteMember(d *draft, user string, by command.Actor) (wasMember bo
 	was, m := t.member(d, user), command.Member{Since: d.head.Seq, At: t.now}
 	t.setMember(d, user, m)
 	if was.Role != "" {
-		t.queueMembership(d.key, user, m, newNotification(InboxRemoved, d.key, by, user, d.head.Seq, []byte(`,"event":"deleted"`)))
+		n := newNotification(InboxRemoved, d.key, by, user, d.head.Seq, []byte(`,"event":"deleted"`))
+		t.queueMembership(d.key, user, m, d.unlessQuiet(n))
 	}
 	return was.Role != ""
 }
@@ -63,7 +67,7 @@ func (t *tx) markRoomDeleted(x *deleteTarget) {
 		st.Members = 0
 	}
 	st.Deleted, st.States, st.Tombs = true, 0, 0
-	st.Attributes = nil
+	st.Attributes, st.RoomMentions = nil, nil
 	if t.has(since.ReusedRoomNames) {
 		st.Name = ""
 	}

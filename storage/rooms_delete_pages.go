@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/cockroachdb/pebble/v2"
-
 	"github.com/madang-chat/madang/storage/command"
 )
 
@@ -66,15 +64,8 @@ func (s *Store) IsBeingDeleted(k RoomKey) (bool, error) {
 }
 
 // RoomDeletions returns at most limit rooms of each namespace that need another RemoveMembers.
-func (s *Store) RoomDeletions(limit int) (rooms []RoomKey, err error) {
-	err = s.snapshot(func(r pebble.Reader) error {
-		return scanEachNamespace(r, []byte{prefixDeletingRoom}, limit, func(k []byte) error {
-			room, err := roomOfKey(k)
-			rooms = append(rooms, room)
-			return err
-		})
-	})
-	return rooms, err
+func (s *Store) RoomDeletions(limit int) ([]RoomKey, error) {
+	return s.roomsWith(prefixDeletingRoom, limit)
 }
 
 // NextRemoval returns the next page of a room's deletion. after is the last user of the previous page, or "".

@@ -27,11 +27,11 @@ func (t *tx) roomPut(c *command.RoomPut) command.Result {
 	if r.Created {
 		t.makeManagedRoom(d, c, attributes)
 	} else {
-		head := d.head.Seq
+		pos := t.meta.Pos
 		isChanged = t.putRoomSettings(d, c, attributes) || isChanged
 		t.putMembers(d, c)
 		t.putModeration(c)
-		isChanged = isChanged || d.head.Seq != head
+		isChanged = isChanged || t.meta.Pos != pos
 	}
 	if t.meta.Outbox > outbox {
 		r.Outbox = t.meta.Outbox
@@ -55,7 +55,7 @@ func (t *tx) checkRoomPut(d *draft, c *command.RoomPut) ([]command.Attribute, co
 		detail := fmt.Sprintf("members can list and replace at most %d users; use room.invite and mod.kick", MaxPutMembers)
 		return nil, command.Result{Outcome: command.Limit, Detail: detail}
 	}
-	if r := t.checkPutSettings(d, c); r.Outcome != command.Done {
+	if r := cmp.Or(t.checkPutSettings(d, c), t.checkPutFamily(d, c)); r.Outcome != command.Done {
 		return nil, r
 	}
 	newUsers := int64(0)
@@ -109,8 +109,31 @@ func (t *tx) checkPutSettings(d *draft, c *command.RoomPut) command.Result {
 		return refused("slow_mode: it must not be negative or too large")
 	case c.MinLevel != nil && *c.MinLevel < 0:
 		return refused("min_level: it must not be negative")
+	case c.MentionAll != nil && !c.MentionAll.Known():
+		return unknownMentionAll()
 	}
 	return command.Result{}
+}
+
+// checkPutFamily checks what a room's parent or children forbid.
+func (t *tx) checkPutFamily(d *draft, c *command.RoomPut) command.Result {
+	st := &settings{Parent: c.Parent}
+	if d.exists() {
+		st = d.settings
+	}
+	switch {
+	case c.Parent != "" && c.Parent != st.Parent:
+		return refused("parent: it is fixed at the creation; for another parent, create another room")
+	case st.Parent != "" && c.SetsMembers:
+		return refused("members: a child has those of its parent %q; leave them out", st.Parent)
+	case st.Parent != "" && differs(c.IsQuiet, true):
+		return refused("quiet: a child is always quiet")
+	case len(st.Children) > 0 && c.SetsMembers:
+		return refused("members: the room has children; use room.invite and mod.kick with users")
+	case d.exists():
+		return command.Result{}
+	}
+	return t.checkParent(d, kindAfter(d, c), c.Parent)
 }
 
 func (t *tx) isBeingImported(d *draft) bool {
@@ -172,6 +195,8 @@ func (t *tx) makeManagedRoom(d *draft, c *command.RoomPut, attributes []command.
 	setIfGiven(&st.NoFiles, c.NoFiles)
 	setIfGiven(&st.MinLevel, c.MinLevel)
 	setIfGiven(&st.NoRepeats, c.NoRepeats)
+	setIfGiven(&st.IsQuiet, c.IsQuiet)
+	setIfGiven(&st.MentionAll, c.MentionAll)
 	if c.HideHistory != nil && *c.HideHistory {
 		st.HistoryFrom = d.head.Seq + 1
 	}
@@ -187,6 +212,9 @@ func (t *tx) makeManagedRoom(d *draft, c *command.RoomPut, attributes []command.
 	d.setPair(users)
 	for _, user := range users {
 		t.queueMembership(d.key, user, t.member(d, user), nil)
+	}
+	if c.Parent != "" {
+		t.adopt(d, c.Parent)
 	}
 }
 
@@ -204,11 +232,13 @@ func (t *tx) putRoomSettings(d *draft, c *command.RoomPut, attributes []command.
 	st := d.settings
 	isChanged = differs(c.Name, st.Name) || !equalAttributes(attributes, st.Attributes) ||
 		differs(c.Guest, st.GuestMay()) || differs(c.HideHistory, st.HistoryFrom > 0) ||
-		differs(c.MaxLength, st.MaxLength) || differs(c.NoFiles, st.NoFiles)
+		differs(c.MaxLength, st.MaxLength) || differs(c.NoFiles, st.NoFiles) ||
+		differs(c.MentionAll, st.MentionAll) || differs(c.IsQuiet, st.IsQuiet)
 	if isChanged {
+		setIfGiven(&d.changeSettings().IsQuiet, c.IsQuiet)
 		t.roomSet(&command.RoomSet{
 			Room: c.Room, By: c.By, Name: c.Name, Attributes: c.Attributes, Guest: c.Guest, HideHistory: c.HideHistory,
-			MaxLength: c.MaxLength, NoFiles: c.NoFiles,
+			MaxLength: c.MaxLength, NoFiles: c.NoFiles, MentionAll: c.MentionAll,
 		})
 	}
 	return isChanged
@@ -279,15 +309,20 @@ func (t *tx) membersOf(d *draft) []string {
 // before or after it, so the count can be off by one.
 func (t *tx) updatePair(d *draft) {
 	var members []string
-	if d.settings.Members <= 3 {
+	if d.settings.Members <= 3 && d.settings.mayBePair() {
 		members = t.membersOf(d)
 	}
-	d.setPair(members)
+	t.setPairOf(d, members)
+}
+
+// mayBePair reports whether a managed room is one-to-one while it has two members.
+func (st *settings) mayBePair() bool {
+	return st.Kind == command.Private && st.Parent == "" && len(st.Children) == 0
 }
 
 func (d *draft) setPair(members []string) {
 	var pair []string
-	if len(members) == 2 && d.settings.Kind == command.Private {
+	if len(members) == 2 && d.settings.mayBePair() {
 		pair = slices.Sorted(slices.Values(members))
 	}
 	if !slices.Equal(pair, d.settings.Pair) {

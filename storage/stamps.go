@@ -50,6 +50,7 @@ func (t *tx) changeRow(d *draft, user string) {
 // HasRowChanged reports whether the row of a member may differ from that at a revision of this era. m is the member's mark.
 func (s *Store) HasRowChanged(r *Room, user string, m *Mark, since Revision) (bool, error) {
 	if max(r.Head.Stamp, m.stamp) > since.Index || s.endsAfter(m.Choices().NotifyUntil, since) ||
+		r.HasRoomMentionAfter(m) || // A block changes the count, and has no stamp.
 		slices.ContainsFunc(m.mentions(), func(x mention) bool { return x.expiry != 0 }) {
 		return true, nil
 	}

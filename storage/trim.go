@@ -33,6 +33,7 @@ func (t *tx) trim(c *command.Trim) command.Result {
 	t.deleteCollapseKeys(c.Room, d.head.First, c.Upto)
 	t.trimThreads(d, c.Upto)
 	t.trimSections(d, c.Upto)
+	t.endRoomMentions(d, 0, c.Upto)
 	d.head.trimTo(c.Upto + 1)
 	t.noteOldest(d)
 	t.trimFiles(d)

@@ -141,7 +141,9 @@ func (c *undoneSearch) room(k RoomKey) {
 		return
 	}
 	isDeleted := !later.exists() || later.MadePos != own.MadePos
-	c.members(own, later, isDeleted)
+	if own.Parent == "" { // A child follows its parent.
+		c.members(own, later, isDeleted)
+	}
 	if isDeleted {
 		c.add(Undone{Kind: DeletedRoom, NS: k.NS, Room: k.Room})
 		return

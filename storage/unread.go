@@ -172,8 +172,9 @@ func (s *Store) isDone(inbox RoomKey, e *Entry, counted map[messageKey]bool) (bo
 // MarkedRoom is a room of which a user is a member, with the user's mark.
 type MarkedRoom struct {
 	*Room
-	Mark   Mark
-	Unread uint64
+	Mark     Mark
+	Unread   uint64
+	Mentions uint64
 }
 
 // MarkedRooms calls f for each room of which the user is a member, in byte order, until f returns false. f may use the
@@ -209,7 +210,11 @@ func (s *Store) MarkedRooms(ns, user string, f func(r MarkedRoom) (more bool)) e
 			if err != nil {
 				return err
 			}
-			if !f(MarkedRoom{r, *m, unread}) {
+			mentions, err := s.Mentions(r, user, m)
+			if err != nil {
+				return err
+			}
+			if !f(MarkedRoom{r, *m, unread, mentions}) {
 				return nil
 			}
 		}

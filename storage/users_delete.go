@@ -112,9 +112,7 @@ func (t *tx) deletePage(c *command.DeletePage) command.Result {
 		removed = *rec.Removed
 	}
 	for _, name := range c.Leave {
-		if t.endMembershipOfDeleted(RoomKey{NS: c.Key.NS, Room: name}, c.Key.User) {
-			removed.Rooms++
-		}
+		removed.Rooms += t.endMembershipOfDeleted(RoomKey{NS: c.Key.NS, Room: name}, c.Key.User)
 	}
 	if len(c.Entries)+len(c.States) > 0 && !t.skipsHeld(c.Key, c.Room) {
 		d := t.room(RoomKey{NS: c.Key.NS, Room: c.Room})
@@ -146,15 +144,15 @@ func (t *tx) deletePage(c *command.DeletePage) command.Result {
 
 // endMembershipOfDeleted ends a membership of a deleted user. A system entry reports it, so that clients can update
 // their lists of members. The name is later removed from this entry too. A direct room gets no such entry, and the
-// other user keeps the room. The result is false if there was no membership.
-func (t *tx) endMembershipOfDeleted(k RoomKey, user string) bool {
+// other user keeps the room. It returns the number of ended memberships, since children follow their parent.
+func (t *tx) endMembershipOfDeleted(k RoomKey, user string) uint64 {
 	d := t.room(k)
-	if !d.exists() {
-		return false
+	if !d.exists() || d.settings.Parent != "" {
+		return 0
 	}
 	was := t.member(d, user)
 	if was.Role == "" {
-		return false
+		return 0
 	}
 	d.changeSettings().Members--
 	left := command.Member{Since: d.head.Seq, At: t.now, Muted: was.Muted, Banned: was.Banned}
@@ -164,7 +162,7 @@ func (t *tx) endMembershipOfDeleted(k RoomKey, user string) bool {
 	t.setMember(d, user, left)
 	t.queueMembership(k, user, command.Member{Since: left.Since}, nil)
 	t.deleteOwnRoom(k, UserKey{NS: k.NS, User: user})
-	return true
+	return 1 + uint64(len(d.settings.Children))
 }
 
 // deleteOwnRoom deletes a room if it is that of a deleted user with themselves, since nobody else keeps it.
@@ -216,6 +214,7 @@ func (t *tx) removeName(d *draft, seq uint64, user string, mode command.DeleteMo
 			next.Erased = e.size()
 		}
 		t.removeNameFromThread(d, e)
+		t.removeNameFromRoomMention(d, seq)
 		if e.Type == TypeReaction {
 			t.removeReactionOf(d, e, user)
 		}

@@ -199,6 +199,11 @@ func (it *FeedItem) removeActor(u UserKey) bool {
 		it.Room = command.InboxLog(u.NS, DeletedUser)
 		return true
 	}
+	if name := []byte(`"user":"` + u.User + `"`); it.Room.NS == u.NS && it.Event == FeedMember {
+		was := it.Data
+		it.Data = bytes.ReplaceAll(was, name, []byte(`"user":"`+DeletedUser+`"`))
+		return !bytes.Equal(was, it.Data)
+	}
 	if it.Room.NS != u.NS || string(text.Member(it.Data, "by")) != `"`+u.User+`"` {
 		return false
 	}

@@ -3,6 +3,7 @@ package storage
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"math"
 
@@ -73,12 +74,13 @@ func (c *verifier) settings(k, b []byte) error {
 	if members != st.Members {
 		return fmt.Errorf("%w: %d members are counted, but %d are stored", ErrEntry, st.Members, members)
 	}
-	return c.checkPair(RoomKey{NS: n[0], Room: n[1]}, &st)
+	room := RoomKey{NS: n[0], Room: n[1]}
+	return errors.Join(c.checkPair(room, &st), c.checkFamily(room, &st))
 }
 
 // checkPair checks that a private managed room with two members names them, and that no other room does.
 func (c *verifier) checkPair(k RoomKey, st *settings) error {
-	isPair := st.IsManaged && st.Kind == command.Private && st.Members == 2
+	isPair := st.IsManaged && st.mayBePair() && st.Members == 2
 	if !st.Deleted && isPair != (len(st.Pair) == 2) {
 		return fmt.Errorf("%w: a room with %d members has the pair %q", ErrEntry, st.Members, st.Pair)
 	}

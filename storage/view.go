@@ -1,8 +1,10 @@
 package storage
 
 import (
+	"cmp"
 	"iter"
 	"slices"
+	"sort"
 	"strconv"
 )
 
@@ -186,6 +188,25 @@ func (v View) Message(seq uint64) *Entry {
 		return e
 	}
 	return nil
+}
+
+// AfterMessage returns the seq after the newest message up to an entry, or the room's first if that message is gone. Its
+// reads grow only with the logarithm of the entries in between, such as joins.
+func (v View) AfterMessage(h *Head, e *Entry) (seq uint64, err error) {
+	var found *Entry
+	sort.Search(int(h.Index(e.Seq+1)), func(i int) bool {
+		at, failed := v.store.storedEntry(v.room, h.At(uint64(i)))
+		if at == nil || at.N < e.N {
+			err = cmp.Or(err, failed)
+			return false
+		}
+		found = at
+		return true
+	})
+	if found == nil || !found.Message() {
+		return h.First, err
+	}
+	return found.Seq + 1, err
 }
 
 // Sizes of one read of Forward and Backward. A backward scan usually ends early, so its reads begin small.

@@ -49,6 +49,7 @@ type Changes struct {
 
 	// Only the function of WatchFor sees the rest.
 	Migration   bool // the store needs another page of a migration
+	Filling     bool // a child needs another page of its parent's users
 	Disconnects []Disconnect
 	BootEnded   bool // a node has restarted or is lost, which disconnects all its sessions
 	Expiring    []Expiring
@@ -92,10 +93,12 @@ type StateName struct {
 // StateWriter is the device whose publish set the newest value of a state key. It is empty if no MQTT client did.
 type StateWriter struct{ User, Client string }
 
-// Reacted identifies a message of a large room whose reactions changed.
+// Reacted identifies a message that has changed without an entry: its reactions in a large room, or its annotations.
 type Reacted struct {
 	Room RoomKey
 	Seq  uint64
+
+	IsAnnotated bool
 }
 
 // RoomChange reports what changed in a room. The store has the new state.

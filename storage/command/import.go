@@ -33,6 +33,7 @@ type ImportLine struct {
 	End      bool            `cbor:"8,keyasint,omitempty"`
 
 	ThreadMark *ImportThreadMark `cbor:"85,keyasint,omitempty"` // from level 3 on
+	Annotation *ImportAnnotation `cbor:"86,keyasint,omitempty"` // from level 9 on
 
 	// FileLines is the number of lines with files and their bytes before this one. They count only together with it, so
 	// that an import never resumes between a file and its message. From level 3 on.
@@ -73,6 +74,11 @@ type ImportRoom struct {
 	BeforeSendByAdmin bool `cbor:"71,keyasint,omitempty"` // from level 8 on
 
 	HeldAt int64 `cbor:"120,keyasint,omitempty"` // ms; the room is on hold from the first line on; from level 8 on
+
+	// These fields exist from level 9 on.
+	IsQuiet    bool       `cbor:"122,keyasint,omitempty"`
+	Parent     string     `cbor:"123,keyasint,omitempty"` // gives the room its members at the end of the import
+	MentionAll MentionAll `cbor:"125,keyasint,omitempty"`
 }
 
 // ImportEntry is an entry with its original numbers. With Seq 0 it gets the next number, with N 0 the current count of
@@ -124,6 +130,12 @@ type ImportReaction struct {
 	Seq   uint64 `cbor:"1,keyasint"`
 	User  string `cbor:"2,keyasint"`
 	Emoji string `cbor:"3,keyasint"`
+}
+
+// ImportAnnotation has the annotations of a message.
+type ImportAnnotation struct {
+	Seq  uint64 `cbor:"1,keyasint"`
+	Data []byte `cbor:"2,keyasint"`
 }
 
 // RepairImports gives the next page of records that were imported before level 8 the node's form of JSON. After the

@@ -49,7 +49,8 @@ type HistoryMember struct {
 
 func (c *ImportHistory) hasNewerField(level int) bool {
 	isRestricted := func(m HistoryMember) bool { return m.Muted != 0 || m.Banned != 0 }
-	return level < since.ImportedBans && slices.ContainsFunc(c.Members, isRestricted)
+	return (level < since.ImportedBans && slices.ContainsFunc(c.Members, isRestricted)) ||
+		(level < since.Communities && c.Begin.isOfCommunity())
 }
 
 // Apply checks the messages and members one by one.

@@ -132,6 +132,18 @@ type Member struct {
 	MuteSeq uint64 `cbor:"115,keyasint,omitempty"` // seq of the entry with the reason of the mute; from level 7 on
 
 	Consent Consent `cbor:"144,keyasint,omitempty"` // from cluster level 8 on
+
+	// From cluster level 9 on.
+	IsQuiet  bool `cbor:"145,keyasint,omitempty"` // the membership has begun without an entry, after Since
+	IsHidden bool `cbor:"146,keyasint,omitempty"` // with IsQuiet: the room was hiding its history at that time
+}
+
+// First returns the seq of the first entry of a membership.
+func (m Member) First() uint64 {
+	if m.IsQuiet {
+		return m.Since + 1
+	}
+	return m.Since
 }
 
 // Consent says whether a member has accepted a room, which then shows their presence.

@@ -28,6 +28,11 @@ type RoomPut struct {
 	// These fields exist from level 7 on.
 	MinLevel  *int64 `cbor:"14,keyasint,omitempty"`
 	NoRepeats *bool  `cbor:"15,keyasint,omitempty"`
+
+	// These fields exist from level 9 on. Parent must be that of the room, if the room exists.
+	IsQuiet    *bool       `cbor:"16,keyasint,omitempty"`
+	Parent     string      `cbor:"17,keyasint,omitempty"`
+	MentionAll *MentionAll `cbor:"18,keyasint,omitempty"`
 }
 
 // PutMember is a member of a managed room. An empty name or picture leaves that of the user unchanged.
@@ -44,7 +49,7 @@ type PutMember struct {
 
 func (c *RoomPut) valid() bool {
 	isInvalid := func(m PutMember) bool { return !validPerson(m.User) || !ValidName(m.Fold) }
-	return isRoom(c.Room) && !strings.Contains(c.Room.Room, "~") && ValidName(c.By.User) &&
+	return isRoom(c.Room) && !strings.Contains(c.Room.Room, "~") && ValidName(c.By.User) && ValidName(c.Parent) &&
 		!slices.ContainsFunc(c.Members, isInvalid)
 }
 

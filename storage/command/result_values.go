@@ -1,5 +1,7 @@
 package command
 
+import "encoding/json"
+
 // A stored result has two numbers for all commands: Seq and number. This file names what they hold in the results that
 // are not about an entry of a room. Each constructor says which commands use it.
 
@@ -74,14 +76,36 @@ func (r Result) LastID() uint64 { return r.number }
 // WithCount returns r with a count: of the lines that Import has so far, or the items of DropFiles and FeedRetry.
 func (r Result) WithCount(n uint64) Result { return r.withSeq(n) }
 
-// Count returns the imported lines, the dropped files or the retried events.
+// Count returns the imported lines, the dropped files, the retried events, or the users of ChangeMembers.
 func (r Result) Count() uint64 { return r.Seq }
 
-// WithIndex returns r with the raft index of its command, for RoomPut.
+// WithIndex returns r with the raft index of its command, for RoomPut, Hold and Annotate.
 func (r Result) WithIndex(index uint64) Result { return r.withNumber(index) }
 
 // Index returns the raft index of the command.
 func (r Result) Index() uint64 { return r.number }
+
+// Refusal is a part of a successful command that was left out.
+type Refusal struct {
+	Name    string // of a user or a room
+	Outcome Outcome
+	Text    string
+}
+
+// WithRefusals returns r with the users whom ChangeMembers has refused, or the children that Moderate has skipped.
+func (r Result) WithRefusals(all []Refusal) Result {
+	if len(all) > 0 {
+		b, _ := json.Marshal(all) // It cannot fail for texts and numbers.
+		r.Detail = string(b)
+	}
+	return r
+}
+
+// Refusals returns the parts that a successful command has left out.
+func (r Result) Refusals() (all []Refusal) {
+	_ = json.Unmarshal([]byte(r.Detail), &all) // Without refusals there is no text.
+	return all
+}
 
 func (r Result) withNumber(n uint64) Result {
 	r.number = n

@@ -51,6 +51,8 @@ type RoomSet struct {
 	// These fields exist from level 6 on.
 	MaxLength *uint32 `cbor:"110,keyasint,omitempty"`
 	NoFiles   *bool   `cbor:"111,keyasint,omitempty"`
+
+	MentionAll *MentionAll `cbor:"125,keyasint,omitempty"` // from level 9 on
 }
 
 func (c *RoomSet) valid() bool { return isRoom(c.Room) && ValidName(c.By.User) }

@@ -25,6 +25,10 @@ func FreesSpace(c Command) bool {
 		return c.Keys == nil
 	case *AddKeyPackages:
 		return len(c.Packages) == 0 && c.LastResort == ""
+	case *ChangeMembers:
+		return c.Act == ActKick
+	case *Annotate:
+		return c.Data == nil
 	case *Contact:
 		return !c.On
 	case *RoomSet:

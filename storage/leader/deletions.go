@@ -56,6 +56,10 @@ func (d *Deletions) Run(ctx context.Context) {
 		concerns := func(ch *storage.Changes) bool { return len(ch.Released) > 0 || ch.Placed }
 		runOnLeader(ctx, d.Store, d.Cluster, concerns, d.resume)
 	})
+	running.Go(func() {
+		concerns := func(ch *storage.Changes) bool { return ch.Filling || ch.Placed }
+		runOnLeader(ctx, d.Store, d.Cluster, concerns, d.fillChildren)
+	})
 	running.Wait()
 }
 

@@ -3,8 +3,10 @@ package leader
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 func (d *Deletions) workOnRooms(ctx context.Context) {
@@ -36,6 +38,32 @@ func (d *Deletions) emptyRooms(ctx context.Context) error {
 			if err := d.waitForOutbox(ctx); err != nil {
 				return err
 			}
+		}
+	}
+}
+
+// fillChildren copies the users of parents to their new children, which take turns. Each page waits for its follow-ups.
+func (d *Deletions) fillChildren(ctx context.Context) time.Duration {
+	for pause := never; ; {
+		rooms, err := d.Store.FillingRooms(deletionsAtOnce)
+		if err != nil {
+			d.Logger.Error("read the children that need members", "err", err)
+			return defaultEvery
+		}
+		isIdle := true
+		for _, k := range rooms {
+			err := d.propose(ctx, &command.FillChild{Room: k})
+			if errors.Is(err, errRefused) { // The namespace is paused, or its new cluster continues.
+				pause = defaultEvery
+				continue
+			}
+			if err != nil || d.waitForOutbox(ctx) != nil {
+				return time.Second
+			}
+			isIdle = false
+		}
+		if isIdle {
+			return pause
 		}
 	}
 }

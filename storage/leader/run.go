@@ -1,7 +1,7 @@
 // Package leader does the periodic work of the node that leads the cluster.
 //
 //	Duties     follow-ups of rooms, due wills, lost nodes, expired sessions and messages, retention, old reports
-//	Deletions  the deletion of users and large rooms, page by page
+//	Deletions  the deletion of users and large rooms, and the members of new children, page by page
 //
 // Each step is a command, and Apply checks it again. So two nodes that both believe to lead do no harm, and a new leader
 // continues where the old one stopped.

@@ -129,4 +129,5 @@ const (
 	WaitingSettings = 9 // a shorter keep of a desk or retention of the backup waits
 	ImportedBans    = 9 // a history from another system has bans and mutes
 	FreePlaces      = 9 // a disabled user takes no place of max_users, and an admin's login passes that limit
+	Communities     = 9 // quiet rooms, parents, mentions of the whole room and annotations
 )
