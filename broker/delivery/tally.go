@@ -1,6 +1,7 @@
 package delivery
 
 import (
+	"encoding/json"
 	"maps"
 	"math"
 
@@ -28,16 +29,16 @@ func (w *worker) addCheers(k storage.RoomKey, cheer map[string]uint64) {
 	}
 }
 
-// markReactions records that the reactions to a message of a large room have changed.
+// markReactions records that a message has changed without an entry.
 func (w *worker) markReactions(n storage.Reacted) {
 	r := w.withValues(n.Room)
 	if r == nil || r.values.tallies == 0 {
 		return
 	}
 	if r.values.reacted == nil {
-		r.values.reacted = map[uint64]struct{}{}
+		r.values.reacted = map[storage.Reacted]struct{}{}
 	}
-	r.values.reacted[n.Seq] = struct{}{}
+	r.values.reacted[n] = struct{}{}
 	w.toTally(r)
 }
 
@@ -48,8 +49,12 @@ func (w *worker) toTally(r *room) {
 	}
 }
 
-// tallyMessages limits the messages whose reactions one tally reports. The rest follow in the next.
-const tallyMessages = 64
+// tallyMessages limits the messages whose reactions one tally reports. The rest follow in the next. Annotations are
+// larger, so each counts as several.
+const (
+	tallyMessages    = 64
+	annotationWeight = 8
+)
 
 // sendTallies sends the readers of each room the new cheers and the reaction totals of messages whose reactions
 // changed.
@@ -63,33 +68,31 @@ func (w *worker) sendTallies() {
 		}
 		out := tally{Cheer: r.values.cheer}
 		r.values.cheer = nil
-		var seqs []uint64
-		for seq := range r.values.reacted {
-			if len(seqs) == tallyMessages {
+		var changes []storage.Reacted
+		space := tallyMessages
+		for n := range r.values.reacted {
+			if space <= 0 {
 				w.toTally(r)
 				break
 			}
-			seqs = append(seqs, seq)
-			delete(r.values.reacted, seq)
+			changes = append(changes, n)
+			delete(r.values.reacted, n)
+			space--
+			if n.IsAnnotated {
+				space -= annotationWeight - 1
+			}
 		}
-		if len(seqs) == 0 {
+		if len(changes) == 0 {
 			w.sendTally(r, out)
 			continue
 		}
 		w.p.read(func() { // it may read from the disk
-			counts := map[uint64]map[string]uint64{}
-			for _, seq := range seqs {
-				f, err := w.p.cfg.Store.Fold(r.key, seq)
-				if err != nil {
-					w.p.log.Error("read reactions", "room", r.key.Room, "seq", seq, "err", err)
-					continue
-				}
-				counts[seq] = map[string]uint64{}
-				for _, x := range f.Reactions {
-					counts[seq][x.Emoji] = x.N
+			out.Reactions, out.Annotations = map[uint64]map[string]uint64{}, map[uint64]annotations{}
+			for _, n := range changes {
+				if err := out.read(w.p.cfg.Store, n); err != nil {
+					w.p.log.Error("read reactions", "room", r.key.Room, "seq", n.Seq, "err", err)
 				}
 			}
-			out.Reactions = counts
 			w.post(func() {
 				if w.rooms[r.key] == r {
 					w.sendTally(r, out)
@@ -103,19 +106,53 @@ func (w *worker) sendTallies() {
 type tally struct {
 	Cheer     map[string]uint64            `json:"cheer,omitempty"`
 	Reactions map[uint64]map[string]uint64 `json:"reactions,omitempty"` // by seq and emoji
+
+	Annotations map[uint64]annotations `json:"annotations,omitempty"` // by seq
 }
 
-// from returns the tally without the reactions to messages before seq.
+// annotations are those of one version of a message's text. An edit can overtake them on their way.
+type annotations struct {
+	Ver   uint64          `json:"ver"`
+	Value json.RawMessage `json:"value,omitempty"` // absent = removed
+}
+
+// read adds the present reactions or annotations of a message.
+func (t tally) read(store *storage.Store, n storage.Reacted) error {
+	f, err := store.Fold(n.Room, n.Seq)
+	switch {
+	case err != nil:
+	case !n.IsAnnotated:
+		t.Reactions[n.Seq] = map[string]uint64{}
+		for _, x := range f.Reactions {
+			t.Reactions[n.Seq][x.Emoji] = x.N
+		}
+	case store.View(n.Room).Message(n.Seq) != nil:
+		t.Annotations[n.Seq] = annotations{f.Version(), f.Annotations}
+	}
+	return err
+}
+
+func (t tally) isEmpty() bool { return len(t.Cheer)+len(t.Reactions)+len(t.Annotations) == 0 }
+
+// from returns the tally without the messages before seq.
 func (t tally) from(seq uint64) tally {
 	t.Reactions = maps.Clone(t.Reactions)
 	maps.DeleteFunc(t.Reactions, func(message uint64, _ map[string]uint64) bool { return message < seq })
+	t.Annotations = maps.Clone(t.Annotations)
+	maps.DeleteFunc(t.Annotations, func(message uint64, _ annotations) bool { return message < seq })
 	return t
 }
 
 // sendTally sends a tally to the readers that subscribed to it, at most once. A client with a full socket misses it.
 func (w *worker) sendTally(r *room, t tally) {
+	if t.isEmpty() {
+		return
+	}
 	payload, oldest := toJSON(t), uint64(math.MaxUint64)
 	for seq := range t.Reactions {
+		oldest = min(oldest, seq)
+	}
+	for seq := range t.Annotations {
 		oldest = min(oldest, seq)
 	}
 	for _, cur := range r.cursors {
@@ -124,7 +161,7 @@ func (w *worker) sendTally(r *room, t tally) {
 		}
 		if cur.visibleFrom <= oldest {
 			w.sendValue(cur, topic.Tally, valueTally, payload)
-		} else if own := t.from(cur.visibleFrom); len(own.Cheer)+len(own.Reactions) > 0 {
+		} else if own := t.from(cur.visibleFrom); !own.isEmpty() {
 			w.sendValue(cur, topic.Tally, valueTally, toJSON(own))
 		}
 	}

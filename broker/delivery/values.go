@@ -43,10 +43,10 @@ type roomValues struct {
 	lives        pace[heldLive]
 	paced        bool // the room is in worker.paced
 
-	tallies int                 // cursors that take tally
-	reacted map[uint64]struct{} // messages with new reactions to send
-	cheer   map[string]uint64   // cheers that are still to be sent
-	tallied bool                // the room is in worker.tallies
+	tallies int                          // cursors that take tally
+	reacted map[storage.Reacted]struct{} // messages with new reactions or annotations to send
+	cheer   map[string]uint64            // cheers that are still to be sent
+	tallied bool                         // the room is in worker.tallies
 
 	receipts     small.Set[*cursor]     // cursors that take receipts
 	lastReceipts map[string]lastReceipt // by member

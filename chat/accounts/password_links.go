@@ -129,7 +129,7 @@ func (s *Service) commitLink(
 
 func (s *Service) inviteToRooms(ctx context.Context, id auth.Identity, in *PasswordLinkInput) error {
 	for _, room := range in.Rooms {
-		if _, err := s.calls.RoomInvite(ctx, id, calls.OnUserInput{Room: room, User: in.User}); err != nil {
+		if _, err := s.calls.RoomInvite(ctx, id, calls.OnUsersInput{Room: room, User: in.User}); err != nil {
 			return err
 		}
 	}

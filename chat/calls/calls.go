@@ -83,6 +83,7 @@ type Calls struct {
 	filters       filters
 	emptyCommands emptyCommands
 	deletedRuns   deletedRuns
+	bulkTurn      chan struct{}  // held while a command for many members waits for its follow-ups
 	created       rate.Sometimes // limits the log lines about new rooms
 
 	// readEntries is View.Page. Tests replace it, to count the reads or to write between them.
@@ -116,6 +117,7 @@ func New(cfg Config) *Calls {
 	c.created = rate.Sometimes{First: 10, Interval: time.Second}
 	c.deletedRuns = newDeletedRuns()
 	c.emptyCommands.turn = make(chan struct{}, 1)
+	c.bulkTurn = make(chan struct{}, 1)
 	c.follows.watch = cfg.Store.Watch
 	if c.cfg.Online == nil {
 		c.cfg.Online = nobody{}

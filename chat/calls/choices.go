@@ -47,19 +47,20 @@ func readNotify(s string) (*command.Notify, error) {
 }
 
 // addChoices sets the fields that follow from the choices and the unread mentions of a member.
-func (c *Calls) addChoices(own *OwnFields, x *reader) {
+func (c *Calls) addChoices(own *OwnFields, x *reader) (err error) {
 	if x.member.Role == "" {
-		return
+		return nil
 	}
 	var ch storage.Choices
 	if x.mark.HasExtra() {
-		now := c.cfg.Store.Now()
-		ch = x.mark.Choices().At(x.room, now)
-		own.ListChoices, own.Mentions = ListChoicesOf(ch), x.mark.Mentions(x.room, now)
+		ch = x.mark.Choices().At(x.room, c.cfg.Store.Now())
+		own.ListChoices = ListChoicesOf(ch)
 	}
 	if notify := ch.EffectiveNotify(x.room); notify != command.NotifyAll {
 		own.Notify = notify.String()
 	}
+	own.Mentions, err = c.cfg.Store.Mentions(x.room, x.user, &x.mark)
+	return err
 }
 
 // PushRoomInput are the params of PushRoom.

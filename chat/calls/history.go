@@ -334,6 +334,11 @@ func (w *window) backward(to uint64, limit int) (got []*storage.Entry, next uint
 			got = append(got, e)
 		}
 		below = from
+		if w.chat && !w.timeline && w.deleted == nil && !slices.ContainsFunc(es, (*storage.Entry).Message) {
+			if below, err = w.view.AfterMessage(&w.room.Head, es[0]); err != nil {
+				return nil, 0, false, err
+			}
+		}
 	}
 	return got, 0, false, nil
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 // HistoryFilter selects entries of a room; its zero value selects all. At most 10,000 entries are read for a page. A
@@ -55,7 +56,8 @@ func (w *window) matchesMention(e *storage.Entry) bool {
 			w.err = err
 		}
 	}
-	return bytes.Contains(text.Member(form, "mentions"), []byte(`"`+w.filter.Mention+`"`))
+	names := func(user string) bool { return bytes.Contains(text.Member(form, "mentions"), []byte(`"`+user+`"`)) }
+	return names(w.filter.Mention) || (e.User != w.filter.Mention && names(command.Everybody))
 }
 
 // limitToTimes limits the window to the times of the filter.

@@ -19,7 +19,7 @@ type listRow struct {
 func (c *Calls) listRow(r *storage.Room) (*listRow, error) {
 	row := &listRow{c: c, room: r, ListedRoom: ListedRoom{
 		Room: r.Key.Room, Kind: r.Kind.String(), Name: r.Name, Members: r.Members, Head: r.Head.Seq, N: r.Head.N,
-		Attributes: AttributesOf(r.Attributes), Managed: r.IsManaged,
+		Attributes: AttributesOf(r.Attributes), Managed: r.IsManaged, GroupSettings: GroupSettingsOf(r),
 		Frozen: r.Frozen, MaxLength: r.MaxLength, NoFiles: r.NoFiles, Hold: r.IsOnHold(),
 	}}
 	last, edit, err := c.cfg.Store.LastMessage(r.Key)

@@ -56,6 +56,7 @@ func encodeRow(r *ListedRoom, buf []byte) ([]byte, error) {
 	if r.Hold {
 		b = append(b, `,"hold":true`...)
 	}
+	b = b.optional(`,"parent":`, r.Parent).optional(`,"mention_all":`, r.MentionAll)
 	if r.OwnFields == (OwnFields{}) {
 		return append(b, '}'), nil
 	}

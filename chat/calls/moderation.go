@@ -31,6 +31,9 @@ type Acted struct {
 	TS      int64  `json:"ts,omitempty"` // ms since the epoch
 	Changed bool   `json:"changed"`
 	Pending bool   `json:"pending,omitempty" doc:"the invited user becomes a member only by room.join"`
+
+	Refused []RefusedUser `json:"refused,omitempty" doc:"with users: those for whom the call has no effect"`
+	Held    []string      `json:"held,omitempty" doc:"children whose messages delete_messages has left, because of a hold"`
 }
 
 // ActInput are the params of mod.freeze and mod.unfreeze.
@@ -46,7 +49,7 @@ type SlowInput struct {
 	Reason  string `json:"reason,omitempty" doc:"shown in the room and stored in its audit log"`
 }
 
-// OnUserInput are the params of mod.unmute, mod.unban, mod.kick and room.invite.
+// OnUserInput are the params of mod.unmute and mod.unban.
 type OnUserInput struct {
 	Room   string `json:"room" doc:"id of the room"`
 	User   string `json:"user" doc:"name of the user"`
@@ -129,18 +132,17 @@ func (c *Calls) Unban(ctx context.Context, id auth.Identity, in OnUserInput) (Ac
 	return c.actOn(ctx, id, command.ActUnban, in)
 }
 
-// Kick ends a membership.
-func (c *Calls) Kick(ctx context.Context, id auth.Identity, in OnUserInput) (Acted, error) {
-	return c.actOn(ctx, id, command.ActKick, in)
+// Kick ends memberships.
+func (c *Calls) Kick(ctx context.Context, id auth.Identity, in OnUsersInput) (Acted, error) {
+	return c.actOnUsers(ctx, id, command.ActKick, in, checkUser)
 }
 
-// RoomInvite makes a user a member of the room. On return the user's RoomsList includes it. If the namespace
-// has accept_invitations, the user gets an invitation instead.
-func (c *Calls) RoomInvite(ctx context.Context, id auth.Identity, in OnUserInput) (Acted, error) {
-	if err := c.checkInvitee(storage.RoomKey{NS: id.Namespace, Room: in.Room}, in.User); err != nil {
-		return Acted{}, err
-	}
-	return c.actOn(ctx, id, command.ActInvite, in)
+// RoomInvite makes users members of the room. On return their RoomsList includes it. If the namespace has
+// accept_invitations, they get invitations instead.
+func (c *Calls) RoomInvite(ctx context.Context, id auth.Identity, in OnUsersInput) (Acted, error) {
+	return c.actOnUsers(ctx, id, command.ActInvite, in, func(user string) error {
+		return c.checkInvitee(storage.RoomKey{NS: id.Namespace, Room: in.Room}, user)
+	})
 }
 
 // checkInvitee refuses to invite a user whose name is not valid, or who is in too many rooms.
@@ -303,7 +305,11 @@ func (c *Calls) commitAction(ctx context.Context, id auth.Identity, room string,
 	if _, err := c.awaitMembership(ctx, k, cmd.User, res, false); err != nil {
 		return Acted{}, err
 	}
-	return Acted{Room: room, Seq: res.Seq, TS: res.TS, Changed: !res.Present, Pending: res.Pending}, nil
+	acted := Acted{Room: room, Seq: res.Seq, TS: res.TS, Changed: !res.Present, Pending: res.Pending}
+	for _, child := range res.Refusals() {
+		acted.Held = append(acted.Held, child.Name)
+	}
+	return acted, nil
 }
 
 func checkUser(user string) error {

@@ -30,7 +30,7 @@ type reader struct {
 func (c *Calls) ownFields(x *reader) (own OwnFields, err error) {
 	own.VisibleFrom = x.room.VisibleFrom
 	own.OwnMute = c.ownMute(x)
-	c.addChoices(&own, x)
+	err = c.addChoices(&own, x)
 	return own, err
 }
 

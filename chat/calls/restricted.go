@@ -113,13 +113,16 @@ func (c *Calls) ownMute(x *reader) OwnMute {
 // muteReason reads the reason from the entry of the mute, so that retention and erasure remove it there alone.
 // Lists omit it, because those removals change no row.
 func (c *Calls) muteReason(x *reader) string {
-	return c.reasonAt(x.room.Key, x.member.MuteSeq).Reason
+	k := x.room.Roster()
+	m, _ := c.cfg.Store.Member(k, x.user) // The mute holds without a reason.
+	return c.reasonAt(k, m.MuteSeq).Reason
 }
 
 // banRefusal refuses a banned reader, with the ms until the ban expires and with its reason. A ban removes the member,
 // so Since is the seq of its entry, except in a direct room.
 func (c *Calls) banRefusal(k storage.RoomKey, user string, left int64) *problem.Problem {
 	refusal := ProblemOf(command.Result{Outcome: command.Banned, TS: left})
+	k = c.RosterOf(k)
 	m, _ := c.cfg.Store.Member(k, user) // The refusal holds without a reason.
 	if action := c.reasonAt(k, m.Since); action.Event == "banned" && action.User == user {
 		refusal.BanReason = action.Reason

@@ -59,6 +59,8 @@ type RoomSetInput struct {
 
 	MaxLength *int64 `json:"max_length,omitempty" doc:"the most characters of a message's text; 0 = no limit"`
 	NoFiles   *bool  `json:"no_files,omitempty" doc:"refuse uploads, and messages with files"`
+
+	MentionAll *string `json:"mention_all,omitempty" enum:"default,members,operators" doc:"who may mention all~"`
 }
 
 // RoomInfo describes a room to the caller.
@@ -82,6 +84,10 @@ type RoomInfo struct {
 	Hold      bool   `json:"hold,omitempty" doc:"the room is on hold, so messages cannot be edited or deleted"`
 
 	RaidSettings
+	GroupSettings
+
+	Quiet    bool     `json:"quiet,omitempty" doc:"a change of members appends no entry, and notifies nobody"`
+	Children []string `json:"children,omitempty" doc:"the rooms that have this one as their parent, oldest first"`
 
 	BeforeSend string                     `json:"before_send,omitempty"` // off, open or closed; absent = as configured on the nodes
 	Attributes map[string]json.RawMessage `json:"attributes,omitempty"`
@@ -125,6 +131,7 @@ func (c *Calls) infoOf(r *storage.Room, role storage.Role) RoomInfo {
 		SlowMode: r.Slow, State: r.StateBy.String(), StateInterval: r.StateMS, LiveInterval: r.LiveMS,
 		NotifyDefault: NotifyName(r.Notify), Managed: r.IsManaged, MaxLength: r.MaxLength, NoFiles: r.NoFiles,
 		Pinned: c.ReadablePins(r), Members: r.Members, RaidSettings: RaidSettingsOf(r), Hold: r.IsOnHold(),
+		GroupSettings: GroupSettingsOf(r), Quiet: r.IsQuiet, Children: r.Children,
 		Head: r.Head.Seq, N: r.Head.N, First: r.Head.First, CreatedAt: r.Made, Role: role,
 	}
 }
@@ -265,12 +272,15 @@ func (c *Calls) RoomSet(ctx context.Context, id auth.Identity, in RoomSetInput) 
 	if reflect.DeepEqual(in, RoomSetInput{Room: in.Room}) {
 		return RoomInfo{}, problem.New(problem.BadPayload,
 			"There is nothing to change; give name, kind, guest, history, attributes, notify, state, "+
-				"state_interval_ms, live_interval_ms, before_send, max_length or no_files.")
+				"state_interval_ms, live_interval_ms, before_send, max_length, no_files or mention_all.")
 	}
 	if cmd.MaxLength, err = readMaxLength(in.MaxLength); err != nil {
 		return RoomInfo{}, err
 	}
 	if cmd.Attributes, err = ReadAttributes(in.Attributes, nil); err != nil {
+		return RoomInfo{}, err
+	}
+	if cmd.MentionAll, err = ReadMentionAll(in.MentionAll); err != nil {
 		return RoomInfo{}, err
 	}
 	if in.Notify != nil {
@@ -338,7 +348,7 @@ func (c *Calls) RoomSet(ctx context.Context, id auth.Identity, in RoomSetInput) 
 		return r == nil || (cmd.Name == nil || r.Name == *cmd.Name) && (cmd.Kind == nil || r.Kind == *cmd.Kind) &&
 			(cmd.Guest == nil || r.Guest == *cmd.Guest) && (cmd.StateBy == nil || r.StateBy == *cmd.StateBy) &&
 			(cmd.BeforeSend == nil || r.BeforeSend == *cmd.BeforeSend) && haveAttributes(r.Attributes, cmd.Attributes) &&
-			(cmd.Notify == nil || r.Notify == *cmd.Notify) &&
+			(cmd.Notify == nil || r.Notify == *cmd.Notify) && (cmd.MentionAll == nil || r.MentionAll == *cmd.MentionAll) &&
 			(cmd.HideHistory == nil || *cmd.HideHistory == (r.HistoryFrom > 0)) &&
 			(cmd.MaxLength == nil || r.MaxLength == *cmd.MaxLength) && (cmd.NoFiles == nil || r.NoFiles == *cmd.NoFiles) &&
 			same(r.StateMS, cmd.StateMS) && same(r.LiveMS, cmd.LiveMS), err

@@ -37,6 +37,11 @@ type RoomPutInput struct {
 
 	MaxLength *int64 `json:"max_length,omitempty" doc:"the most characters of a message's text; 0 = no limit"`
 	NoFiles   *bool  `json:"no_files,omitempty" doc:"refuse uploads, and messages with files"`
+
+	Quiet  *bool  `json:"quiet,omitempty" doc:"a change of members appends no entry, and notifies nobody"`
+	Parent string `json:"parent,omitempty" doc:"the room whose members this one has; it is fixed at the creation"`
+
+	MentionAll *string `json:"mention_all,omitempty" enum:"default,members,operators" doc:"who may mention all~"`
 }
 
 // ManagedMember is a member in the params of RoomPut.
@@ -61,6 +66,7 @@ type ManagedRoom struct {
 	Created bool     `json:"created" doc:"this call has created the room"`
 	Changed bool     `json:"changed" doc:"this call has created or changed the room, or changed a name or picture"`
 	Banned  []string `json:"banned,omitempty" doc:"listed users who are no members, because they are banned"`
+	Filling bool     `json:"filling,omitempty" doc:"some members of the parent are still being added"`
 
 	CleanedNames    []string      `json:"cleaned_names,omitempty" doc:"listed users whose name was shortened or cleaned"`
 	DroppedPictures []string      `json:"dropped_pictures,omitempty" doc:"listed users whose picture was too long to use"`
@@ -84,11 +90,31 @@ func (c *Calls) RoomPut(ctx context.Context, id auth.Identity, in RoomPutInput) 
 	if err != nil {
 		return ManagedRoom{}, c.StoreError(err)
 	}
+	isFilling := false
+	if cmd.Parent != "" {
+		if isFilling, err = c.awaitFilling(ctx, cmd.Room); err != nil {
+			return ManagedRoom{}, c.StoreError(err)
+		}
+	}
 	out, err := c.managedRoomAfter(cmd, res)
+	out.Filling = isFilling
 	if err == nil && in.Members != nil {
 		out.noteCleaning(*in.Members, cmd.Members)
 	}
 	return out, err
+}
+
+// awaitFilling waits until a new child and the lists of its members are complete, or for half of AckWait.
+func (c *Calls) awaitFilling(ctx context.Context, k storage.RoomKey) (isFilling bool, err error) {
+	var lastItem uint64
+	err = c.follows.wait(ctx, c.AckWait()/2, func() (_ bool, err error) {
+		if isFilling, err = c.cfg.Store.IsFilling(k); isFilling || err != nil {
+			return false, err
+		}
+		lastItem = cmp.Or(lastItem, c.cfg.Store.LastOutbox())
+		return c.cfg.Store.Delivered(lastItem)
+	})
+	return isFilling, err
 }
 
 // roomPutOf checks the caller and the params, and returns the command.
@@ -155,7 +181,13 @@ func (in *RoomPutInput) readSettings(cmd *command.RoomPut) (err error) {
 	if cmd.HideHistory, err = readHistory(in.History); err != nil {
 		return err
 	}
-	cmd.NoFiles = in.NoFiles
+	if in.Parent != "" && !topic.ValidRoom(in.Parent) {
+		return problem.New(problem.BadPayload, "parent must be the id of a room, not %.40q.", in.Parent)
+	}
+	if cmd.MentionAll, err = ReadMentionAll(in.MentionAll); err != nil {
+		return err
+	}
+	cmd.NoFiles, cmd.IsQuiet, cmd.Parent = in.NoFiles, in.Quiet, in.Parent
 	cmd.MaxLength, err = readMaxLength(in.MaxLength)
 	return err
 }

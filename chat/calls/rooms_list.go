@@ -57,6 +57,7 @@ type ListedRoom struct {
 	NoFiles   bool   `json:"no_files,omitempty" doc:"the room refuses uploads, and messages with files"`
 	Hold      bool   `json:"hold,omitempty" doc:"the room is on hold, so messages cannot be edited or deleted"`
 
+	GroupSettings
 	OwnFields
 }
 

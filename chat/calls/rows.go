@@ -91,6 +91,9 @@ func (c *Calls) Rows() []*rpc.Call {
 			rpc.Define("threads.read", "POST /rooms/{room}/threads/{thread}/read", auth.ScopeSendAs, "Move your read mark in a thread forward\n"+
 				"All devices of the user get the mark on me/threads.", c.ThreadRead, rpc.Conflict),
 			rpc.Define("mod.delete", "DELETE /rooms/{room}/messages/{seq}", auth.ScopeModerate, "Replace a message by a stub", c.Delete, rpc.Conflict),
+			rpc.Define("message.annotate", "PUT /rooms/{room}/messages/{seq}/annotations", auth.ScopeModerate,
+				"Attach data to a message without editing it, as an admin\n"+
+					"Readers get it in the history and on tally. An edit drops it.", c.Annotate, rpc.Conflict),
 		),
 		rpc.About("publish",
 			rpc.Declare("publish", "POST /publish", auth.ScopeSendAs, "Publish to a topic\nThe body is JSON or a form.", rpc.Conflict, rpc.NotFound),
@@ -118,8 +121,10 @@ func (c *Calls) Rows() []*rpc.Call {
 			rpc.Define("mod.unmute", "POST /rooms/{room}/unmute", auth.ScopeModerate, "Let a muted user write again", c.Unmute, rpc.Conflict),
 			rpc.Define("mod.ban", "POST /rooms/{room}/ban", auth.ScopeModerate, "Remove a user and forbid them to return", c.Ban, rpc.Conflict),
 			rpc.Define("mod.unban", "POST /rooms/{room}/unban", auth.ScopeModerate, "Let a banned user return", c.Unban, rpc.Conflict),
-			rpc.Define("mod.kick", "POST /rooms/{room}/kick", auth.ScopeModerate, "Remove a member, or withdraw an invitation", c.Kick, rpc.Conflict),
-			rpc.Define("room.invite", "POST /rooms/{room}/invite", auth.ScopeRooms, "Make a user a member, or invite them if they must accept", c.RoomInvite, rpc.Conflict),
+			rpc.Define("mod.kick", "POST /rooms/{room}/kick", auth.ScopeModerate,
+				"Remove members, or withdraw invitations", c.Kick, rpc.Conflict, rpc.LargeBody),
+			rpc.Define("room.invite", "POST /rooms/{room}/invite", auth.ScopeRooms,
+				"Make users members, or invite them if they must accept", c.RoomInvite, rpc.Conflict, rpc.LargeBody),
 			rpc.Define("mod.role", "POST /rooms/{room}/role", auth.ScopeRooms, "Set the role of a member, as an owner", c.Role, rpc.Conflict),
 			rpc.Define("mod.pin", "POST /rooms/{room}/pin", auth.ScopeModerate, "Pin or unpin a message", c.Pin, rpc.Conflict),
 			rpc.Define("mod.announce", "POST /rooms/{room}/announce", auth.ScopeModerate, "Send an announcement to a room", c.Announce, rpc.Conflict, rpc.NeedsBody),

@@ -38,6 +38,8 @@ type SearchInput struct {
 	Limit   int    `json:"limit,omitempty" minimum:"0" doc:"messages per page, 20 by default, at most 100"`
 	Cursor  string `json:"cursor,omitempty" maxLength:"1024" doc:"next of the previous page"`
 
+	Children bool `json:"children,omitempty" doc:"with room: also the rooms that have it as their parent"`
+
 	rpc.PageSize
 	work int // entries read; 0 = the default
 }
@@ -77,6 +79,9 @@ func (in *SearchInput) hash() uint32 {
 	if in.Desk {
 		_, _ = io.WriteString(h, access.DeskRoom)
 	}
+	if in.Children {
+		_, _ = io.WriteString(h, "children")
+	}
 	return h.Sum32()
 }
 
@@ -100,6 +105,8 @@ func (in *SearchInput) check() (find storage.Find, err error) {
 	switch {
 	case in.Query == "" && in.From == "":
 		return find, problem.New(problem.BadPayload, "Give q (words) or from (a user).")
+	case in.Children && in.Room == "":
+		return find, problem.New(problem.BadPayload, "children needs room, the id of their parent.")
 	case in.From != "" && !topic.IsSender(in.From):
 		return find, problem.New(problem.BadPayload, "from must be a user, not %.40q.", in.From)
 	}
@@ -140,7 +147,12 @@ func (c *Calls) Search(_ context.Context, id auth.Identity, in SearchInput) (Fou
 		if err != nil {
 			return Found{}, err
 		}
-		err = s.inRoom(room, at)
+		if in.Children {
+			rooms := c.withChildren(id, room)
+			err = s.mergeRooms(rooms, at.searchOrder, cmp.Or(in.work, mergeWork(len(rooms))))
+		} else {
+			err = s.inRoom(room, at)
+		}
 		return s.page, c.searchFailed(err)
 	}
 	if !guest.AllowsRooms(id) {

@@ -35,6 +35,7 @@ type Meta struct {
 	Hold      bool   `json:"hold,omitempty" doc:"the room is on hold, so messages cannot be edited or deleted"`
 
 	RaidSettings
+	GroupSettings
 	Cleared *ClearedRange `json:"cleared,omitempty" doc:"the range of the newest mod.clear"`
 
 	Rewrites uint64 `json:"rewrites,omitempty" doc:"grows when the deletion of a user changes stored messages"`
@@ -54,7 +55,7 @@ func (c *Calls) Meta(r *storage.Room) []byte {
 		Limits: MetaLimits{Message: c.MaxMessage(), Members: c.cfg.RoomMembers}, Pinned: c.ReadablePins(r),
 		History: historyOf(r), Managed: r.IsManaged, Attributes: AttributesOf(r.Attributes),
 		MaxLength: r.MaxLength, NoFiles: r.NoFiles, RaidSettings: RaidSettingsOf(r), Cleared: ClearedRangeOf(r),
-		Hold: r.IsOnHold(), Rewrites: r.Rewrites,
+		Hold: r.IsOnHold(), Rewrites: r.Rewrites, GroupSettings: GroupSettingsOf(r),
 	})
 	if err != nil {
 		c.log.Error("encode meta", "room", r.Key.Room, "err", err)

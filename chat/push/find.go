@@ -68,7 +68,7 @@ func (s *Sender) findNotifying(
 		if m.message == nil || !m.notifies || !s.isUnread(k, user, m) {
 			continue
 		}
-		if notify == command.NotifyAll || slices.Contains(s.addressees(k, m), user) {
+		if notify == command.NotifyAll || state.MentionsAll(e.Seq) || slices.Contains(s.addressees(k, m), user) {
 			return by, m
 		}
 	}

@@ -46,7 +46,7 @@ type Candidate struct {
 }
 
 // Candidates returns the entries of from..to that may notify the members at all, and those that address single users.
-// Each list is in the order of the log.
+// Those of the whole room are under command.Everybody. Each list is in the order of the log.
 func (s *Sender) Candidates(
 	k storage.RoomKey, from, to uint64,
 ) (all []Candidate, byUser map[string][]Candidate, _ error) {

@@ -38,6 +38,7 @@ type round struct {
 	news     span
 	newest   []candidate          // the newest message of each writer, oldest first
 	mentions map[string]candidate // for each user who may have a token, the newest message that mentions them
+	forAll   []candidate          // the messages that mention the whole room, oldest first
 }
 
 // runRound passes the jobs for a span of messages to the loop. It returns the number of members who got one.
@@ -94,6 +95,11 @@ func (r *round) findUsers() (users []string, err error) {
 	if err := r.readMessages(); err != nil {
 		return nil, err
 	}
+	if len(r.forAll) > 0 && (!r.news.hasMessages || !isAtAll(r.room)) {
+		if users, err = r.cfg.Store.UsersWithPush(r.room.Key); err != nil {
+			return nil, err
+		}
+	}
 	users = slices.DeleteFunc(users, func(user string) bool { return r.mentions[user].seq != 0 })
 	return append(slices.Sorted(maps.Keys(r.mentions)), users...), nil
 }
@@ -136,7 +142,7 @@ func (r *round) readMessages() error {
 			r.addStream(e)
 		case e.Message():
 			if m := parseMessage(e.JSON); m.notifies {
-				r.addMessage(e, &m)
+				r.addMessage(e, pushedMessage{e, &m})
 			}
 		case e.Type == storage.TypeEdit:
 			_, users, err := store.AddedMentions(r.room.Key, e)
@@ -153,19 +159,23 @@ func (r *round) readMessages() error {
 func (r *round) addStream(end *storage.Entry) {
 	if e := r.cfg.Store.View(r.room.Key).Message(end.EndedStream()); e != nil {
 		if m := r.currentMessage(r.room.Key, e); m != nil && m.notifies {
-			r.addMessage(end, m)
+			r.addMessage(end, pushedMessage{e, m})
 		}
 	}
 }
 
-func (r *round) addMessage(e *storage.Entry, m *message) {
+// addMessage adds a message that notifies by the entry e.
+func (r *round) addMessage(e *storage.Entry, m pushedMessage) {
 	c := candidate{seq: e.Seq, ts: e.TS, writer: e.User}
 	r.newest = slices.DeleteFunc(r.newest, func(old candidate) bool { return old.writer == c.writer })
 	if len(r.newest) == maxWriters {
 		r.newest = slices.Delete(r.newest, 0, 1)
 	}
 	r.newest = append(r.newest, c)
-	r.addMentions(r.addressees(r.room.Key, pushedMessage{e, m}), c)
+	r.addMentions(r.addressees(r.room.Key, pushedMessage{e, m.message}), c)
+	if r.room.MentionsAll(m.entry.Seq) {
+		r.forAll = append(r.forAll, c)
+	}
 }
 
 func (r *round) addMentions(users []string, c candidate) {
@@ -196,16 +206,17 @@ func (r *round) jobFor(user string) (j job, ok bool) {
 	if mention.seq <= mark.Read && mark.Mentions(r.room, store.Now()) == 0 { // a mention in a thread outlasts the mark
 		mention = candidate{}
 	}
-	c := mention
+	c, others := mention, r.forAll
 	switch mark.Choices().At(r.room, store.Now()).EffectiveNotify(r.room) {
 	case command.NotifyNone:
 		return j, false
 	case command.NotifyAll:
-		for _, other := range slices.Backward(r.newest) {
-			if other.seq > max(c.seq, mark.Read) && r.hears(user, other.writer) {
-				c = other
-				break
-			}
+		others = r.newest
+	}
+	for _, other := range slices.Backward(others) {
+		if other.seq > max(c.seq, mark.Read) && r.hears(user, other.writer) {
+			c = other
+			break
 		}
 	}
 	if c.seq == 0 {

@@ -67,6 +67,7 @@ func (s *service) restrict(
 	if until > s.store.Now() && in.Seconds == 0 {
 		return false, nil
 	}
-	acted, err := act(ctx, id, calls.ForTimeInput{Room: in.Room, User: m.From, Seconds: in.Seconds})
+	roster := s.calls.RosterOf(m.Room)
+	acted, err := act(ctx, id, calls.ForTimeInput{Room: roster.Room, User: m.From, Seconds: in.Seconds})
 	return acted.Changed, err
 }

@@ -78,6 +78,10 @@ type ExportRoom struct {
 
 	calls.RaidSettings
 
+	Quiet      bool    `json:"quiet,omitempty"`
+	Parent     string  `json:"parent,omitempty"`
+	MentionAll *string `json:"mention_all,omitempty"` // as set; absent = by the size of the room
+
 	HistoryFrom uint64 `json:"history_from,omitempty"` // members since this seq read nothing from before their joining
 
 	Attributes map[string]json.RawMessage `json:"attributes,omitempty"`
@@ -92,6 +96,13 @@ type ExportMember struct {
 	MutedUntil  int64        `json:"muted_until,omitempty"`
 	BannedUntil int64        `json:"banned_until,omitempty"`
 	Cleared     uint64       `json:"cleared,omitempty"` // seq up to which the member has cleared the history
+	Quiet       bool         `json:"quiet,omitempty"`   // the membership has begun after the entry since
+}
+
+// ExportAnnotation has the annotations of a message.
+type ExportAnnotation struct {
+	Seq         uint64                     `json:"seq"`
+	Annotations map[string]json.RawMessage `json:"annotations"`
 }
 
 // ExportMark is the read mark of a member.
@@ -218,8 +229,12 @@ func (s *Service) exportOf(id auth.Identity, room *storage.Room, after uint64) (
 			HistoryFrom: room.HistoryFrom, Attributes: calls.AttributesOf(room.Attributes),
 			Notify: calls.NotifyName(room.Notify), Managed: room.IsManaged,
 			MaxLength: room.MaxLength, NoFiles: room.NoFiles, RaidSettings: calls.RaidSettingsOf(room),
+			Quiet: room.IsQuiet, Parent: room.Parent,
 		},
 	}}
+	if room.MentionAll != command.MentionAllDefault {
+		e.head.Room.MentionAll = new(room.MentionAll.String())
+	}
 	e.reader = id
 	e.run = func(ctx context.Context) error { return e.room(ctx, room) }
 	return e, nil
@@ -269,7 +284,22 @@ func (e *Export) room(ctx context.Context, room *storage.Room) error {
 	if err := e.reactions(room, "", storage.SeqRange{To: room.Head.Seq}); err != nil {
 		return err
 	}
+	if err := e.annotations(room); err != nil {
+		return err
+	}
 	return e.people(room)
+}
+
+// annotations writes the annotations of the messages that the export shows, unless they are for a later edit.
+func (e *Export) annotations(room *storage.Room) error {
+	return eachRecord(func(after storage.Fold) ([]storage.Fold, error) {
+		return e.service.cfg.Store.Annotated(room.Key, after.Seq, exportRecords)
+	}, func(f storage.Fold) error {
+		if f.Version() > room.Head.Seq || e.viewOf(room).Message(f.Seq) == nil {
+			return nil
+		}
+		return e.raw("annotation", fmt.Appendf(nil, `{"seq":%d,"annotations":%s}`, f.Seq, f.Annotations))
+	})
 }
 
 // eachRecord calls f for all records of a list. read returns the page after a record, and gets the zero value first.
@@ -344,7 +374,7 @@ func (e *Export) people(room *storage.Room) error {
 		}
 		return e.line("member", ExportMember{
 			User: m.User, Role: m.Role, Since: since, JoinedAt: m.At, MutedUntil: m.Muted, BannedUntil: m.Banned,
-			Cleared: min(m.Cleared, e.head.Head),
+			Cleared: min(m.Cleared, e.head.Head), Quiet: m.IsQuiet,
 		})
 	}); err != nil {
 		return err

@@ -32,6 +32,7 @@ type importLine struct {
 	End      json.RawMessage `json:"end"`
 
 	ThreadMark *ExportThreadMark `json:"thread_mark"`
+	Annotation *ExportAnnotation `json:"annotation"`
 }
 
 // parseImportHead parses the first line.
@@ -56,7 +57,12 @@ func parseImportRoom(r *ExportRoom, guests command.GuestAccess) (*command.Import
 		Kind: command.Private, Name: r.Name, Frozen: r.Frozen, Slow: r.SlowMode, Pinned: r.Pinned, StateMS: r.StateInterval,
 		LiveMS: r.LiveInterval, Made: r.CreatedAt, Owner: r.Owner, HistoryFrom: r.HistoryFrom, IsManaged: r.Managed,
 		MaxLength: r.MaxLength, NoFiles: r.NoFiles, MinLevel: r.MinLevel, NoRepeats: r.NoRepeats,
-		BeforeSendByAdmin: r.ByAdmin, HeldAt: r.HeldAt,
+		BeforeSendByAdmin: r.ByAdmin, HeldAt: r.HeldAt, IsQuiet: r.Quiet, Parent: r.Parent,
+	}
+	if who, err := calls.ReadMentionAll(r.MentionAll); err != nil {
+		return nil, errors.New(rpc.ProblemFrom(err).Sentence())
+	} else if who != nil {
+		out.MentionAll = *who
 	}
 	if calls.CheckMinLevel("min_level", r.MinLevel) != nil {
 		return nil, errors.New("room: min_level is out of range")
@@ -125,7 +131,10 @@ func parseImportLine(b []byte) (l command.ImportLine, lines uint64, err error) {
 		return l, 0, err
 	}
 	given := 0
-	for _, is := range []bool{in.Entry != nil, in.State != nil, in.Reaction != nil, in.Member != nil, in.Mark != nil, in.ThreadMark != nil, in.End != nil} {
+	for _, is := range []bool{
+		in.Entry != nil, in.State != nil, in.Reaction != nil, in.Annotation != nil, in.Member != nil, in.Mark != nil,
+		in.ThreadMark != nil, in.End != nil,
+	} {
 		if is {
 			given++
 		}
@@ -134,7 +143,8 @@ func parseImportLine(b []byte) (l command.ImportLine, lines uint64, err error) {
 		return l, 0, fmt.Errorf("collapse has more than %d bytes", maxCollapse)
 	}
 	if given != 1 || in.Collapse != "" && in.Entry == nil {
-		return l, 0, errors.New("a line must have exactly one of entry, state, reaction, member, mark, thread_mark and end")
+		return l, 0, errors.New(
+			"a line must have exactly one of entry, state, reaction, annotation, member, mark, thread_mark and end")
 	}
 	switch {
 	case in.Entry != nil:
@@ -149,6 +159,11 @@ func parseImportLine(b []byte) (l command.ImportLine, lines uint64, err error) {
 			return l, 0, errors.New("reaction: seq, user and emoji are needed")
 		}
 		l.Reaction = &command.ImportReaction{Seq: r.Seq, User: r.User, Emoji: r.Emoji}
+	case in.Annotation != nil:
+		l.Annotation = &command.ImportAnnotation{Seq: in.Annotation.Seq}
+		if l.Annotation.Data, err = calls.ReadAnnotations(in.Annotation.Annotations); err != nil {
+			return l, 0, errors.New(rpc.ProblemFrom(err).Sentence())
+		}
 	case in.Member != nil:
 		m := in.Member
 		if !topic.IsSender(m.User) {
@@ -161,6 +176,7 @@ func parseImportLine(b []byte) (l command.ImportLine, lines uint64, err error) {
 		}
 		l.Member = &command.ImportMember{User: m.User, Member: command.Member{
 			Role: m.Role, Since: m.Since, At: m.JoinedAt, Muted: m.MutedUntil, Banned: m.BannedUntil, Cleared: m.Cleared,
+			IsQuiet: m.Quiet && m.Role != "",
 		}}
 	case in.ThreadMark != nil:
 		m := in.ThreadMark

@@ -1,6 +1,7 @@
 package unread
 
 import (
+	"cmp"
 	"maps"
 	"math"
 	"slices"
@@ -23,7 +24,7 @@ type waitingMember struct {
 }
 
 // findReminded calls add for each member whom a span notifies, unless an earlier reminder still holds. It scans the
-// members only if the room's default is all, and then once for the whole span.
+// members only if the room's default is all or the whole room is mentioned, and then once for the span.
 func (r *Reminders) findReminded(k storage.RoomKey, due span, add func(waitingMember, command.RemindedRoom)) error {
 	room, err := r.Store.Room(k)
 	if room == nil {
@@ -38,7 +39,10 @@ func (r *Reminders) findReminded(k storage.RoomKey, due span, add func(waitingMe
 		}
 	}
 	all, byUser, err := r.Push.Candidates(k, due.from, due.to)
-	if err == nil && !isAtAll {
+	forAll := byUser[command.Everybody]
+	if err == nil && !isAtAll && len(forAll) > 0 {
+		waiting, err = r.waitingMembers(room, due)
+	} else if err == nil && !isAtAll {
 		waiting, err = r.waitingListeners(room, due, slices.Collect(maps.Keys(byUser)))
 	}
 	if err != nil {
@@ -50,7 +54,9 @@ func (r *Reminders) findReminded(k storage.RoomKey, due span, add func(waitingMe
 			n = r.newestNotice(room, m, all)
 		}
 		if n == nil {
-			n = r.newestNotice(room, m, byUser[m.user])
+			own := slices.Concat(byUser[m.user], forAll)
+			slices.SortFunc(own, func(a, b push.Candidate) int { return cmp.Compare(a.Seq, b.Seq) })
+			n = r.newestNotice(room, m, own)
 		}
 		if n != nil && m.earlier.givesWayTo(n.Message) {
 			add(m, command.RemindedRoom{Room: k.Room, Message: n.Message.Seq, Entry: n.By})

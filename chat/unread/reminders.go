@@ -105,10 +105,14 @@ func (r *Reminders) Data(ctx context.Context, it *storage.FeedItem) ([]byte, err
 			emptied.Rooms = append(emptied.Rooms, room)
 			continue
 		}
+		mentions, err := r.Store.Mentions(state, user, &mark)
+		if err != nil {
+			return nil, err
+		}
 		e := last.Message
 		from := writerData{User: e.User, Name: last.WriterName()}
 		data.Rooms = append(data.Rooms, roomData{
-			Room: room.Room, Name: state.Name, Unread: unread, Mentions: mark.Mentions(state, r.Store.Now()),
+			Room: room.Room, Name: state.Name, Unread: unread, Mentions: mentions,
 			Last: messageData{Seq: e.Seq, TS: e.TS, Type: e.Type, From: from, Text: r.Push.Preview(ns, user, last)},
 		})
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/madang-chat/madang/storage"
 )
 
-// Form returns a message as pages of history show it: with the content of its newest edit (nil = none), its reactions
-// and its replies. mine are the reactions of the reader.
+// Form returns a message as pages of history show it: with the content of its newest edit (nil = none), its reactions,
+// replies and annotations. mine are the reactions of the reader.
 func Form(e *storage.Entry, f *storage.Fold, edit *storage.Entry, mine []string) []byte {
 	var dst []byte
 	message := e.JSON
@@ -57,6 +57,9 @@ func Form(e *storage.Entry, f *storage.Fold, edit *storage.Entry, mine []string)
 	}
 	if f.Replies > 0 {
 		dst = strconv.AppendUint(append(dst, `,"replies":`...), f.Replies, 10)
+	}
+	if f.Annotations != nil {
+		dst = append(append(dst, `,"annotations":`...), f.Annotations...)
 	}
 	return append(dst, '}')
 }

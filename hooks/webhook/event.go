@@ -55,11 +55,14 @@ func typeOfMessage(typ string) string {
 }
 
 // typeOfChange returns the event type for a feed item without an entry.
-func typeOfChange(event string) string {
-	if event == storage.FeedReported {
-		return "message." + event
+func typeOfChange(it *storage.FeedItem) string {
+	switch it.Event {
+	case storage.FeedReported:
+		return "message." + it.Event
+	case storage.FeedMember:
+		return typeOfEntry(&storage.Entry{Type: storage.TypeSystem, JSON: it.Data})
 	}
-	return "room." + event
+	return "room." + it.Event
 }
 
 // typeOfEntry returns the event type for an entry.
@@ -88,7 +91,7 @@ func eventOf(it *storage.FeedItem, e *storage.Entry) Event {
 	switch {
 	case it.Seq == 0:
 		ev.ID = prefix + it.Event + "-" + strconv.FormatUint(it.First(), 10)
-		ev.Type, ev.Data = typeOfChange(it.Event), it.Data
+		ev.Type, ev.Data = typeOfChange(it), it.Data
 	case e == nil:
 		ev.ID = prefix + strconv.FormatUint(it.Seq, 10)
 		ev.Type = TypeGap

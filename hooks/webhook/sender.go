@@ -239,7 +239,7 @@ func (s *sender) mayWant(it *storage.FeedItem) bool {
 		return false
 	}
 	if it.Seq == 0 {
-		return Match(f.Events, typeOfChange(it.Event))
+		return Match(f.Events, typeOfChange(it))
 	}
 	t := typeOfMessage(it.Type)
 	return t == "" || Match(f.Events, t)

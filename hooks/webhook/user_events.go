@@ -270,6 +270,10 @@ func (p *UserEvents) recipients(k storage.RoomKey, e *storage.Entry) (out []stri
 	if err != nil || r == nil {
 		return nil
 	}
+	if r.MentionsAll(e.Seq) {
+		out, _ = p.cfg.Store.UsersInRoom(k) // awaits leaves out those who are no members
+		return slices.DeleteFunc(out, func(user string) bool { return user == e.User })
+	}
 	if r.Members > smallRoom {
 		mentions, err := p.cfg.Store.CurrentMentions(k, e)
 		if err != nil {
@@ -311,7 +315,7 @@ func (p *UserEvents) isMuted(k storage.RoomKey, user string, choices storage.Cho
 		return true
 	}
 	notify := choices.At(r, s.Now()).ChosenNotify(r)
-	if notify != command.NotifyMentions {
+	if notify != command.NotifyMentions || r.MentionsAll(e.Seq) {
 		return notify == command.NotifyNone
 	}
 	mentions, err := s.CurrentMentions(k, e)

@@ -252,6 +252,9 @@ func (m *Message) wrapData() {
 	m.Data = append(append(b, m.Data...), textClose...)
 }
 
+// Everybody is the mention of the whole room.
+const Everybody = "all~"
+
 func (m *Message) readMentions(v []byte) *problem.Problem {
 	bad := func() *problem.Problem {
 		return problem.New(problem.BadPayload, `mentions must be a list of at most %d users, as in ["alice","bob"].`, MaxMentions)
@@ -269,7 +272,7 @@ func (m *Message) readMentions(v []byte) *problem.Problem {
 			return bad()
 		}
 		user := unquote(e.value)
-		if !topic.ValidUser(user) {
+		if !topic.ValidUser(user) && user != Everybody {
 			return problem.New(problem.BadPayload, "mentions holds %.40q, which is not a valid user name.", user)
 		}
 		if !slices.Contains(m.Mentions, user) {

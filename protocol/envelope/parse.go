@@ -3,6 +3,7 @@ package envelope
 import (
 	"bytes"
 	"encoding/base64"
+	"slices"
 	"unicode/utf8"
 
 	"github.com/madang-chat/madang/internal/clock"
@@ -179,6 +180,9 @@ func (m *Message) finish(opt Options) *problem.Problem {
 	}
 	if m.IsSilent && (m.Target != 0 || m.ReplyTo != 0 || m.Thread != 0 || len(m.Mentions) > 0 || m.CollapseKey != "") {
 		return problem.New(problem.BadPayload, "A silent message cannot have target, reply_to, thread, mentions or collapse_key, since people would notice them.")
+	}
+	if m.Thread != 0 && slices.Contains(m.Mentions, Everybody) {
+		return problem.New(problem.BadPayload, "An answer in a thread cannot mention the whole room; send it without thread.")
 	}
 	if m.IsChange() && opt.Use != "" {
 		return problem.New(problem.Forbidden, "Type %s cannot be broadcast; use a message type.", m.Type)
