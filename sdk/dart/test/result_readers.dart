@@ -34,6 +34,7 @@ final resultReaders = <String, Object? Function(Object?)>{
   'list.set': ListedRoom.fromJson,
   'logout': LoggedOut.fromJson,
   'members': MembersPage.fromJson,
+  'message.annotate': Annotated.fromJson,
   'mod.announce': Acted.fromJson,
   'mod.audit': AuditPage.fromJson,
   'mod.ban': Acted.fromJson,

@@ -339,6 +339,7 @@ ListedRoom = TypedDict("ListedRoom", {
     "managed": NotRequired[bool],  # the app's backend governs the room: members cannot invite, leave, or change it
     "marked_unread": NotRequired[bool],  # you have marked the room as unread, and your read mark has not moved since
     "max_length": NotRequired[int],  # the most characters of a message's text; absent = no limit
+    "mention_all": NotRequired[str],  # who may mention all~; absent = all members
     "mentions": NotRequired[int],  # unread messages that mention you, at most 100
     "muted": NotRequired[bool],  # a moderator has forbidden you to write
     "muted_until": NotRequired[int],  # end of your mute, in ms since the epoch; absent = no end
@@ -346,6 +347,7 @@ ListedRoom = TypedDict("ListedRoom", {
     "notify": NotRequired[str],  # which messages notify you now; absent = all
     "notify_own": NotRequired[str],  # your own choice of notify; absent = the default of the room
     "notify_until": NotRequired[int],  # when notify_own ends, in ms since the epoch; absent = no end
+    "parent": NotRequired[str],  # the room whose members, roles, mutes and bans this one has
     "peer": NotRequired[Peer],  # the other user of a direct room
     "pinned_at": NotRequired[int],  # when you pinned the room in your list, in ms since the epoch
     "read": NotRequired[int],  # all entries up to this seq have been read
@@ -498,11 +500,26 @@ MembersPage = TypedDict("MembersPage", {
     "next": NotRequired[str],  # pass this on to get the next page; absent on the last page
 })
 
+Annotated = TypedDict("Annotated", {
+    "changed": bool,  # the message had other annotations before
+    "room": str,  # id of the room
+    "seq": int,  # seq of the message
+    "ver": int,  # seq of the message's newest edit, or else its own
+})
+
+RefusedUser = TypedDict("RefusedUser", {
+    "code": str,  # the error code that a call for this user alone would get
+    "detail": str,  # the cause, for people
+    "user": str,  # name of the user
+})
+
 Acted = TypedDict("Acted", {
     "changed": bool,  # false if there was nothing to change
     "room": str,  # id of the room
     "seq": int,  # seq of the entry that records the action
+    "held": NotRequired[list[str]],  # children whose messages delete_messages has left, because of a hold
     "pending": NotRequired[bool],  # the invited user becomes a member only by room.join
+    "refused": NotRequired[list[RefusedUser]],  # with users: those for whom the call has no effect
     "ts": NotRequired[int],  # time in ms since the epoch
 })
 
@@ -745,12 +762,14 @@ RoomInfo = TypedDict("RoomInfo", {
     "archived": NotRequired[bool],  # you have archived the room
     "attributes": NotRequired[dict[str, Any]],  # JSON values by name
     "before_send": NotRequired[str],  # whether the before-send hook is asked, and the outcome if it does not answer; absent = as configured on the nodes
+    "children": NotRequired[list[str]],  # the rooms that have this one as their parent, oldest first
     "hidden": NotRequired[bool],  # you have hidden the room; a direct room is hidden until its next message
     "history": NotRequired[str],  # new members read nothing from before their joining; absent = they read everything
     "hold": NotRequired[bool],  # the room is on hold, so messages cannot be edited or deleted
     "managed": NotRequired[bool],  # the app's backend governs the room: members cannot invite, leave, or change it
     "marked_unread": NotRequired[bool],  # you have marked the room as unread, and your read mark has not moved since
     "max_length": NotRequired[int],  # the most characters of a message's text; absent = no limit
+    "mention_all": NotRequired[str],  # who may mention all~; absent = all members
     "mentions": NotRequired[int],  # unread messages that mention you, at most 100
     "min_level": NotRequired[int],  # lowest user level that may write; absent = no limit
     "mute_reason": NotRequired[str],  # the reason for your mute, while its entry is stored
@@ -762,9 +781,11 @@ RoomInfo = TypedDict("RoomInfo", {
     "notify_default": NotRequired[str],  # which messages notify members without a choice of their own; absent = all up to 100 members, else mentions
     "notify_own": NotRequired[str],  # your own choice of notify; absent = the default of the room
     "notify_until": NotRequired[int],  # when notify_own ends, in ms since the epoch; absent = no end
+    "parent": NotRequired[str],  # the room whose members, roles, mutes and bans this one has
     "peer": NotRequired[Peer],  # the other user of a direct room
     "pending": NotRequired[bool],  # from room.create: the invited users become members only by room.join
     "pinned_at": NotRequired[int],  # when you pinned the room in your list, in ms since the epoch
+    "quiet": NotRequired[bool],  # a change of members appends no entry, and notifies nobody
     "role": NotRequired[str],  # your role; absent if you are not a member
     "visible_from": NotRequired[int],  # the first seq that you can read, if the room hides its history or you have cleared it
 })
@@ -822,14 +843,17 @@ ManagedRoom = TypedDict("ManagedRoom", {
     "banned": NotRequired[list[str]],  # listed users who are no members, because they are banned
     "before_send": NotRequired[str],  # whether the before-send hook is asked, and the outcome if it does not answer; absent = as configured on the nodes
     "blocks": NotRequired[list[MemberBlock]],  # blocks between members of a private room
+    "children": NotRequired[list[str]],  # the rooms that have this one as their parent, oldest first
     "cleaned_names": NotRequired[list[str]],  # listed users whose name was shortened or cleaned
     "dropped_pictures": NotRequired[list[str]],  # listed users whose picture was too long to use
+    "filling": NotRequired[bool],  # some members of the parent are still being added
     "hidden": NotRequired[bool],  # you have hidden the room; a direct room is hidden until its next message
     "history": NotRequired[str],  # new members read nothing from before their joining; absent = they read everything
     "hold": NotRequired[bool],  # the room is on hold, so messages cannot be edited or deleted
     "managed": NotRequired[bool],  # the app's backend governs the room: members cannot invite, leave, or change it
     "marked_unread": NotRequired[bool],  # you have marked the room as unread, and your read mark has not moved since
     "max_length": NotRequired[int],  # the most characters of a message's text; absent = no limit
+    "mention_all": NotRequired[str],  # who may mention all~; absent = all members
     "mentions": NotRequired[int],  # unread messages that mention you, at most 100
     "min_level": NotRequired[int],  # lowest user level that may write; absent = no limit
     "mute_reason": NotRequired[str],  # the reason for your mute, while its entry is stored
@@ -841,9 +865,11 @@ ManagedRoom = TypedDict("ManagedRoom", {
     "notify_default": NotRequired[str],  # which messages notify members without a choice of their own; absent = all up to 100 members, else mentions
     "notify_own": NotRequired[str],  # your own choice of notify; absent = the default of the room
     "notify_until": NotRequired[int],  # when notify_own ends, in ms since the epoch; absent = no end
+    "parent": NotRequired[str],  # the room whose members, roles, mutes and bans this one has
     "peer": NotRequired[Peer],  # the other user of a direct room
     "pending": NotRequired[bool],  # from room.create: the invited users become members only by room.join
     "pinned_at": NotRequired[int],  # when you pinned the room in your list, in ms since the epoch
+    "quiet": NotRequired[bool],  # a change of members appends no entry, and notifies nobody
     "role": NotRequired[str],  # your role; absent if you are not a member
     "visible_from": NotRequired[int],  # the first seq that you can read, if the room hides its history or you have cleared it
 })
@@ -1215,6 +1241,7 @@ ImportsPage = TypedDict("ImportsPage", {
     "rooms": list[ImportedSource],  # in the order of their ids
     "next": NotRequired[str],  # pass this on to get the next page; absent on the last page
     "retention": NotRequired[ImportLimits],  # an import that exceeds it fails without accept_loss
+    "users_left": NotRequired[int],  # free places of the namespace's max_users, if it has one
 })
 
 DeliveryFilter = TypedDict("DeliveryFilter", {

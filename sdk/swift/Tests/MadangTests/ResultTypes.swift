@@ -33,6 +33,7 @@ let resultTypes: [String: any Codable.Type] = [
     "list.set": API.ListedRoom.self,
     "logout": API.LoggedOut.self,
     "members": API.MembersPage.self,
+    "message.annotate": API.Annotated.self,
     "mod.announce": API.Acted.self,
     "mod.audit": API.AuditPage.self,
     "mod.ban": API.Acted.self,

@@ -355,6 +355,22 @@ export interface MqttCalls {
     }
     result: MembersPage
   }
+  /** Attach data to a message without editing it, as an admin */
+  'message.annotate': {
+    params: {
+      /** replaces all; at most 4 KiB; {} removes them */
+      annotations: {
+        [k: string]: any
+      }
+      /** refuse unless this is the seq of the newest edit, or else of the message */
+      if_ver?: number
+      /** id of the room */
+      room: string
+      /** seq of the message */
+      seq: number
+    }
+    result: Annotated
+  }
   /** Send an announcement to a room */
   'mod.announce': {
     params: {
@@ -441,7 +457,7 @@ export interface MqttCalls {
     }
     result: Acted
   }
-  /** Remove a member, or withdraw an invitation */
+  /** Remove members, or withdraw invitations */
   'mod.kick': {
     params: {
       /** shown in the room and stored in its audit log */
@@ -449,7 +465,9 @@ export interface MqttCalls {
       /** id of the room */
       room: string
       /** name of the user */
-      user: string
+      user?: string
+      /** up to 1,000 users instead of user, for admins and API keys */
+      users?: string[] | null
     }
     result: Acted
   }
@@ -909,7 +927,7 @@ export interface MqttCalls {
     }
     result: RoomUsersPage
   }
-  /** Make a user a member, or invite them if they must accept */
+  /** Make users members, or invite them if they must accept */
   'room.invite': {
     params: {
       /** shown in the room and stored in its audit log */
@@ -917,7 +935,9 @@ export interface MqttCalls {
       /** id of the room */
       room: string
       /** name of the user */
-      user: string
+      user?: string
+      /** up to 1,000 users instead of user, for admins and API keys */
+      users?: string[] | null
     }
     result: Acted
   }
@@ -956,6 +976,8 @@ export interface MqttCalls {
       max_length?: number
       /** all members, at most 100; other members are removed */
       members?: ManagedMember[]
+      /** who may mention all~ */
+      mention_all?: 'default' | 'members' | 'operators'
       /** lowest user level that may write; needs the scope moderate */
       min_level?: number
       /** display name; cleaned and shortened to 128 characters */
@@ -964,6 +986,10 @@ export interface MqttCalls {
       no_files?: boolean
       /** refuse a repeated text for 30 s; needs the scope moderate */
       no_repeats?: boolean
+      /** the room whose members this one has; it is fixed at the creation */
+      parent?: string
+      /** a change of members appends no entry, and notifies nobody */
+      quiet?: boolean
       /** id of the room */
       room: string
       /** seconds between two messages of a user; needs the scope moderate */
@@ -1012,6 +1038,8 @@ export interface MqttCalls {
       live_interval_ms?: number
       /** the most characters of a message's text; 0 = no limit */
       max_length?: number
+      /** who may mention all~ */
+      mention_all?: 'default' | 'members' | 'operators'
       /** display name */
       name?: string
       /** refuse uploads, and messages with files */
@@ -1048,6 +1076,8 @@ export interface MqttCalls {
   /** Search messages, newest first */
   search: {
     params: {
+      /** with room: also the rooms that have it as their parent */
+      children?: boolean
       /** next of the previous page */
       cursor?: string
       /** without room: the conversations and the room desk of a support desk, for its operators */
@@ -1955,6 +1985,22 @@ export interface HttpCalls {
     }
     result: MembersPage
   }
+  /** Attach data to a message without editing it, as an admin */
+  'message.annotate': {
+    params: {
+      /** id of the room */
+      room: string
+      /** seq of the message */
+      seq: number
+      /** replaces all; at most 4 KiB; {} removes them */
+      annotations: {
+        [k: string]: any
+      }
+      /** refuse unless this is the seq of the newest edit, or else of the message */
+      if_ver?: number
+    }
+    result: Annotated
+  }
   /** Explain whether a message has reached each device of a user, as an admin or auditor */
   'message.delivery': {
     params: {
@@ -2095,7 +2141,7 @@ export interface HttpCalls {
     }
     result: Acted
   }
-  /** Remove a member, or withdraw an invitation */
+  /** Remove members, or withdraw invitations */
   'mod.kick': {
     params: {
       /** id of the room */
@@ -2103,7 +2149,9 @@ export interface HttpCalls {
       /** shown in the room and stored in its audit log */
       reason?: string
       /** name of the user */
-      user: string
+      user?: string
+      /** up to 1,000 users instead of user, for admins and API keys */
+      users?: string[] | null
     }
     result: Acted
   }
@@ -2676,7 +2724,7 @@ export interface HttpCalls {
     }
     result: RoomUsersPage
   }
-  /** Make a user a member, or invite them if they must accept */
+  /** Make users members, or invite them if they must accept */
   'room.invite': {
     params: {
       /** id of the room */
@@ -2684,7 +2732,9 @@ export interface HttpCalls {
       /** shown in the room and stored in its audit log */
       reason?: string
       /** name of the user */
-      user: string
+      user?: string
+      /** up to 1,000 users instead of user, for admins and API keys */
+      users?: string[] | null
     }
     result: Acted
   }
@@ -2725,6 +2775,8 @@ export interface HttpCalls {
       max_length?: number
       /** all members, at most 100; other members are removed */
       members?: ManagedMember[]
+      /** who may mention all~ */
+      mention_all?: 'default' | 'members' | 'operators'
       /** lowest user level that may write; needs the scope moderate */
       min_level?: number
       /** display name; cleaned and shortened to 128 characters */
@@ -2733,6 +2785,10 @@ export interface HttpCalls {
       no_files?: boolean
       /** refuse a repeated text for 30 s; needs the scope moderate */
       no_repeats?: boolean
+      /** the room whose members this one has; it is fixed at the creation */
+      parent?: string
+      /** a change of members appends no entry, and notifies nobody */
+      quiet?: boolean
       /** seconds between two messages of a user; needs the scope moderate */
       slow_mode?: number
     }
@@ -2769,6 +2825,8 @@ export interface HttpCalls {
       live_interval_ms?: number
       /** the most characters of a message's text; 0 = no limit */
       max_length?: number
+      /** who may mention all~ */
+      mention_all?: 'default' | 'members' | 'operators'
       /** display name */
       name?: string
       /** refuse uploads, and messages with files */
@@ -2821,6 +2879,8 @@ export interface HttpCalls {
       limit?: number
       /** next of the previous page */
       cursor?: string
+      /** with room: also the rooms that have it as their parent */
+      children?: boolean
       /** strong: the answer includes every write that any node acknowledged before, except read marks sent over MQTT */
       consistency?: 'strong'
     }
@@ -3454,6 +3514,8 @@ export interface ListedRoom {
   max_length?: number
   /** number of members */
   members: number
+  /** who may mention all~; absent = all members */
+  mention_all?: 'operators'
   /** unread messages that mention you, at most 100 */
   mentions?: number
   /** a moderator has forbidden you to write */
@@ -3472,6 +3534,8 @@ export interface ListedRoom {
   notify_own?: 'all' | 'mentions' | 'none'
   /** when notify_own ends, in ms since the epoch; absent = no end */
   notify_until?: number
+  /** the room whose members, roles, mutes and bans this one has */
+  parent?: string
   /** the other user of a direct room */
   peer?: Peer
   /** when you pinned the room in your list, in ms since the epoch */
@@ -3510,11 +3574,26 @@ export interface MembersPage {
   total: number
 }
 
+export interface Annotated {
+  /** the message had other annotations before */
+  changed: boolean
+  /** id of the room */
+  room: string
+  /** seq of the message */
+  seq: number
+  /** seq of the message's newest edit, or else its own */
+  ver: number
+}
+
 export interface Acted {
   /** false if there was nothing to change */
   changed: boolean
+  /** children whose messages delete_messages has left, because of a hold */
+  held?: string[]
   /** the invited user becomes a member only by room.join */
   pending?: boolean
+  /** with users: those for whom the call has no effect */
+  refused?: RefusedUser[]
   /** id of the room */
   room: string
   /** seq of the entry that records the action */
@@ -3735,6 +3814,8 @@ export interface RoomInfo {
   }
   /** whether the before-send hook is asked, and the outcome if it does not answer; absent = as configured on the nodes */
   before_send?: 'off' | 'open' | 'closed'
+  /** the rooms that have this one as their parent, oldest first */
+  children?: string[]
   /** when it was created, in ms since the epoch */
   created_at: number
   /** seq of the oldest stored entry that you can read */
@@ -3763,6 +3844,8 @@ export interface RoomInfo {
   max_length?: number
   /** number of members */
   members: number
+  /** who may mention all~; absent = all members */
+  mention_all?: 'operators'
   /** unread messages that mention you, at most 100 */
   mentions?: number
   /** lowest user level that may write; absent = no limit */
@@ -3789,6 +3872,8 @@ export interface RoomInfo {
   notify_own?: 'all' | 'mentions' | 'none'
   /** when notify_own ends, in ms since the epoch; absent = no end */
   notify_until?: number
+  /** the room whose members, roles, mutes and bans this one has */
+  parent?: string
   /** the other user of a direct room */
   peer?: Peer
   /** from room.create: the invited users become members only by room.join */
@@ -3797,6 +3882,8 @@ export interface RoomInfo {
   pinned: number[]
   /** when you pinned the room in your list, in ms since the epoch */
   pinned_at?: number
+  /** a change of members appends no entry, and notifies nobody */
+  quiet?: boolean
   /** your role; absent if you are not a member */
   role?: string
   /** id of the room */
@@ -3866,6 +3953,8 @@ export interface ManagedRoom {
   blocks?: MemberBlock[]
   /** this call has created or changed the room, or changed a name or picture */
   changed: boolean
+  /** the rooms that have this one as their parent, oldest first */
+  children?: string[]
   /** listed users whose name was shortened or cleaned */
   cleaned_names?: string[]
   /** this call has created the room */
@@ -3874,6 +3963,8 @@ export interface ManagedRoom {
   created_at: number
   /** listed users whose picture was too long to use */
   dropped_pictures?: string[]
+  /** some members of the parent are still being added */
+  filling?: boolean
   /** seq of the oldest stored entry that you can read */
   first: number
   /** only owners, operators and admins write */
@@ -3900,6 +3991,8 @@ export interface ManagedRoom {
   max_length?: number
   /** number of members */
   members: number
+  /** who may mention all~; absent = all members */
+  mention_all?: 'operators'
   /** unread messages that mention you, at most 100 */
   mentions?: number
   /** lowest user level that may write; absent = no limit */
@@ -3926,6 +4019,8 @@ export interface ManagedRoom {
   notify_own?: 'all' | 'mentions' | 'none'
   /** when notify_own ends, in ms since the epoch; absent = no end */
   notify_until?: number
+  /** the room whose members, roles, mutes and bans this one has */
+  parent?: string
   /** the other user of a direct room */
   peer?: Peer
   /** from room.create: the invited users become members only by room.join */
@@ -3934,6 +4029,8 @@ export interface ManagedRoom {
   pinned: number[]
   /** when you pinned the room in your list, in ms since the epoch */
   pinned_at?: number
+  /** a change of members appends no entry, and notifies nobody */
+  quiet?: boolean
   /** your role; absent if you are not a member */
   role?: 'owner' | 'operator' | 'member'
   /** id of the room */
@@ -4293,6 +4390,8 @@ export interface ImportsPage {
   retention?: ImportLimits
   /** in the order of their ids */
   rooms: ImportedSource[]
+  /** free places of the namespace's max_users, if it has one */
+  users_left?: number
 }
 
 export interface MessageDelivery {
@@ -4911,6 +5010,15 @@ export interface ListedMember {
   /** seq of the entry with which the membership began */
   since: number
   /** id of the user */
+  user: string
+}
+
+export interface RefusedUser {
+  /** the error code that a call for this user alone would get */
+  code: string
+  /** the cause, for people */
+  detail: string
+  /** name of the user */
   user: string
 }
 

@@ -192,6 +192,10 @@ final class Call<T> {
   static Call<MembersPage> members({required String room, String? after, int? limit, String? q}) =>
       Call._('members', {'room': room, 'after': ?after, 'limit': ?limit, 'q': ?q}, MembersPage.fromJson);
 
+  /// Attach data to a message without editing it, as an admin
+  static Call<Annotated> messageAnnotate({required Map<String, Object?> annotations, required String room, required int seq, int? ifVer}) =>
+      Call._('message.annotate', {'annotations': annotations, 'room': room, 'seq': seq, 'if_ver': ?ifVer}, Annotated.fromJson);
+
   /// Send an announcement to a room
   static Call<Acted> modAnnounce({required String room, Object? data, String? text}) =>
       Call._('mod.announce', {'room': room, 'data': ?data, 'text': ?text}, Acted.fromJson);
@@ -220,9 +224,9 @@ final class Call<T> {
   static Call<Acted> modFreeze({required String room, String? reason}) =>
       Call._('mod.freeze', {'room': room, 'reason': ?reason}, Acted.fromJson);
 
-  /// Remove a member, or withdraw an invitation
-  static Call<Acted> modKick({required String room, required String user, String? reason}) =>
-      Call._('mod.kick', {'room': room, 'user': user, 'reason': ?reason}, Acted.fromJson);
+  /// Remove members, or withdraw invitations
+  static Call<Acted> modKick({required String room, String? reason, String? user, List<String>? users}) =>
+      Call._('mod.kick', {'room': room, 'reason': ?reason, 'user': ?user, 'users': ?users}, Acted.fromJson);
 
   /// Set the lowest user level that may write
   static Call<Acted> modMinLevel({required int level, required String room, String? reason}) =>
@@ -376,9 +380,9 @@ final class Call<T> {
   static Call<RoomUsersPage> roomInvitations({required String room, String? after, int? limit}) =>
       Call._('room.invitations', {'room': room, 'after': ?after, 'limit': ?limit}, RoomUsersPage.fromJson);
 
-  /// Make a user a member, or invite them if they must accept
-  static Call<Acted> roomInvite({required String room, required String user, String? reason}) =>
-      Call._('room.invite', {'room': room, 'user': user, 'reason': ?reason}, Acted.fromJson);
+  /// Make users members, or invite them if they must accept
+  static Call<Acted> roomInvite({required String room, String? reason, String? user, List<String>? users}) =>
+      Call._('room.invite', {'room': room, 'reason': ?reason, 'user': ?user, 'users': ?users}, Acted.fromJson);
 
   /// Join a public room, or accept an invitation
   static Call<Membership> roomJoin({required String room}) =>
@@ -389,8 +393,8 @@ final class Call<T> {
       Call._('room.leave', {'room': room}, Membership.fromJson);
 
   /// Create a managed room or bring it to this state, as an admin or a service
-  static Call<ManagedRoom> roomPut({required String room, Map<String, Object?>? attributes, bool? frozen, String? guest, String? history, String? kind, int? maxLength, List<ManagedMember>? members, int? minLevel, String? name, bool? noFiles, bool? noRepeats, int? slowMode}) =>
-      Call._('room.put', {'room': room, 'attributes': ?attributes, 'frozen': ?frozen, 'guest': ?guest, 'history': ?history, 'kind': ?kind, 'max_length': ?maxLength, 'members': ?members, 'min_level': ?minLevel, 'name': ?name, 'no_files': ?noFiles, 'no_repeats': ?noRepeats, 'slow_mode': ?slowMode}, ManagedRoom.fromJson);
+  static Call<ManagedRoom> roomPut({required String room, Map<String, Object?>? attributes, bool? frozen, String? guest, String? history, String? kind, int? maxLength, List<ManagedMember>? members, String? mentionAll, int? minLevel, String? name, bool? noFiles, bool? noRepeats, String? parent, bool? quiet, int? slowMode}) =>
+      Call._('room.put', {'room': room, 'attributes': ?attributes, 'frozen': ?frozen, 'guest': ?guest, 'history': ?history, 'kind': ?kind, 'max_length': ?maxLength, 'members': ?members, 'mention_all': ?mentionAll, 'min_level': ?minLevel, 'name': ?name, 'no_files': ?noFiles, 'no_repeats': ?noRepeats, 'parent': ?parent, 'quiet': ?quiet, 'slow_mode': ?slowMode}, ManagedRoom.fromJson);
 
   /// Lift the hold of a room, as an admin
   static Call<RoomHold> roomRelease({required String room, String? reason}) =>
@@ -401,16 +405,16 @@ final class Call<T> {
       Call._('room.search', {'after': ?after, 'limit': ?limit, 'q': ?q}, RoomsPage.fromJson);
 
   /// Change the settings of a room, as an owner
-  static Call<RoomInfo> roomSet({required String room, Map<String, Object?>? attributes, String? beforeSend, String? guest, String? history, String? kind, int? liveIntervalMs, int? maxLength, String? name, bool? noFiles, String? notify, String? state, int? stateIntervalMs}) =>
-      Call._('room.set', {'room': room, 'attributes': ?attributes, 'before_send': ?beforeSend, 'guest': ?guest, 'history': ?history, 'kind': ?kind, 'live_interval_ms': ?liveIntervalMs, 'max_length': ?maxLength, 'name': ?name, 'no_files': ?noFiles, 'notify': ?notify, 'state': ?state, 'state_interval_ms': ?stateIntervalMs}, RoomInfo.fromJson);
+  static Call<RoomInfo> roomSet({required String room, Map<String, Object?>? attributes, String? beforeSend, String? guest, String? history, String? kind, int? liveIntervalMs, int? maxLength, String? mentionAll, String? name, bool? noFiles, String? notify, String? state, int? stateIntervalMs}) =>
+      Call._('room.set', {'room': room, 'attributes': ?attributes, 'before_send': ?beforeSend, 'guest': ?guest, 'history': ?history, 'kind': ?kind, 'live_interval_ms': ?liveIntervalMs, 'max_length': ?maxLength, 'mention_all': ?mentionAll, 'name': ?name, 'no_files': ?noFiles, 'notify': ?notify, 'state': ?state, 'state_interval_ms': ?stateIntervalMs}, RoomInfo.fromJson);
 
   /// List your rooms, the public rooms, or as an admin all rooms
   static Call<RoomsPage> roomsList({String? after, bool? all, int? limit, bool? public, String? q, String? sort}) =>
       Call._('rooms.list', {'after': ?after, 'all': ?all, 'limit': ?limit, 'public': ?public, 'q': ?q, 'sort': ?sort}, RoomsPage.fromJson);
 
   /// Search messages, newest first
-  static Call<Found> search({String? cursor, bool? desk, String? from, int? fromTs, int? limit, String? q, String? room, int? untilTs}) =>
-      Call._('search', {'cursor': ?cursor, 'desk': ?desk, 'from': ?from, 'from_ts': ?fromTs, 'limit': ?limit, 'q': ?q, 'room': ?room, 'until_ts': ?untilTs}, Found.fromJson);
+  static Call<Found> search({bool? children, String? cursor, bool? desk, String? from, int? fromTs, int? limit, String? q, String? room, int? untilTs}) =>
+      Call._('search', {'children': ?children, 'cursor': ?cursor, 'desk': ?desk, 'from': ?from, 'from_ts': ?fromTs, 'limit': ?limit, 'q': ?q, 'room': ?room, 'until_ts': ?untilTs}, Found.fromJson);
 
   /// Change the settings of a connection
   static Call<SessionSetResult> sessionSet({int? backlog, List<String>? focus}) =>
@@ -1658,7 +1662,7 @@ final class Peer {
 }
 
 final class ListedRoom {
-  const ListedRoom({this.head = 0, this.kind = '', this.members = 0, this.n = 0, this.name = '', this.room = '', this.archived, this.attributes, this.frozen, this.hidden, this.hold, this.last, this.managed, this.markedUnread, this.maxLength, this.mentions, this.muted, this.mutedUntil, this.noFiles, this.notify, this.notifyOwn, this.notifyUntil, this.peer, this.pinnedAt, this.read, this.recent, this.role, this.unread, this.visibleFrom});
+  const ListedRoom({this.head = 0, this.kind = '', this.members = 0, this.n = 0, this.name = '', this.room = '', this.archived, this.attributes, this.frozen, this.hidden, this.hold, this.last, this.managed, this.markedUnread, this.maxLength, this.mentionAll, this.mentions, this.muted, this.mutedUntil, this.noFiles, this.notify, this.notifyOwn, this.notifyUntil, this.parent, this.peer, this.pinnedAt, this.read, this.recent, this.role, this.unread, this.visibleFrom});
 
   factory ListedRoom.fromJson(Object? json) {
     final fields = j.read<j.JsonObject>(json);
@@ -1678,6 +1682,7 @@ final class ListedRoom {
       managed: j.optional(j.read<bool>, fields['managed']),
       markedUnread: j.optional(j.read<bool>, fields['marked_unread']),
       maxLength: j.optional(j.read<int>, fields['max_length']),
+      mentionAll: j.optional(j.read<String>, fields['mention_all']),
       mentions: j.optional(j.read<int>, fields['mentions']),
       muted: j.optional(j.read<bool>, fields['muted']),
       mutedUntil: j.optional(j.read<int>, fields['muted_until']),
@@ -1685,6 +1690,7 @@ final class ListedRoom {
       notify: j.optional(j.read<String>, fields['notify']),
       notifyOwn: j.optional(j.read<String>, fields['notify_own']),
       notifyUntil: j.optional(j.read<int>, fields['notify_until']),
+      parent: j.optional(j.read<String>, fields['parent']),
       peer: j.optional(Peer.fromJson, fields['peer']),
       pinnedAt: j.optional(j.read<int>, fields['pinned_at']),
       read: j.optional(j.read<int>, fields['read']),
@@ -1725,6 +1731,8 @@ final class ListedRoom {
   final bool? markedUnread;
   /// the most characters of a message's text; absent = no limit
   final int? maxLength;
+  /// who may mention all~; absent = all members
+  final String? mentionAll;
   /// unread messages that mention you, at most 100
   final int? mentions;
   /// a moderator has forbidden you to write
@@ -1739,6 +1747,8 @@ final class ListedRoom {
   final String? notifyOwn;
   /// when notify_own ends, in ms since the epoch; absent = no end
   final int? notifyUntil;
+  /// the room whose members, roles, mutes and bans this one has
+  final String? parent;
   /// the other user of a direct room
   final Peer? peer;
   /// when you pinned the room in your list, in ms since the epoch
@@ -1754,10 +1764,10 @@ final class ListedRoom {
   /// the first seq that you can read, if the room hides its history or you have cleared it
   final int? visibleFrom;
 
-  Map<String, Object?> toJson() => {'head': head, 'kind': kind, 'members': members, 'n': n, 'name': name, 'room': room, 'archived': ?archived, 'attributes': ?attributes, 'frozen': ?frozen, 'hidden': ?hidden, 'hold': ?hold, 'last': ?last, 'managed': ?managed, 'marked_unread': ?markedUnread, 'max_length': ?maxLength, 'mentions': ?mentions, 'muted': ?muted, 'muted_until': ?mutedUntil, 'no_files': ?noFiles, 'notify': ?notify, 'notify_own': ?notifyOwn, 'notify_until': ?notifyUntil, 'peer': ?peer, 'pinned_at': ?pinnedAt, 'read': ?read, 'recent': ?recent, 'role': ?role, 'unread': ?unread, 'visible_from': ?visibleFrom};
+  Map<String, Object?> toJson() => {'head': head, 'kind': kind, 'members': members, 'n': n, 'name': name, 'room': room, 'archived': ?archived, 'attributes': ?attributes, 'frozen': ?frozen, 'hidden': ?hidden, 'hold': ?hold, 'last': ?last, 'managed': ?managed, 'marked_unread': ?markedUnread, 'max_length': ?maxLength, 'mention_all': ?mentionAll, 'mentions': ?mentions, 'muted': ?muted, 'muted_until': ?mutedUntil, 'no_files': ?noFiles, 'notify': ?notify, 'notify_own': ?notifyOwn, 'notify_until': ?notifyUntil, 'parent': ?parent, 'peer': ?peer, 'pinned_at': ?pinnedAt, 'read': ?read, 'recent': ?recent, 'role': ?role, 'unread': ?unread, 'visible_from': ?visibleFrom};
 
   /// A nullable field takes a function, so that it can be set to null.
-  ListedRoom copyWith({int? head, String? kind, int? members, int? n, String? name, String? room, bool? Function()? archived, Map<String, Object?>? Function()? attributes, bool? Function()? frozen, bool? Function()? hidden, bool? Function()? hold, LastMessage? Function()? last, bool? Function()? managed, bool? Function()? markedUnread, int? Function()? maxLength, int? Function()? mentions, bool? Function()? muted, int? Function()? mutedUntil, bool? Function()? noFiles, String? Function()? notify, String? Function()? notifyOwn, int? Function()? notifyUntil, Peer? Function()? peer, int? Function()? pinnedAt, int? Function()? read, int? Function()? recent, String? Function()? role, int? Function()? unread, int? Function()? visibleFrom}) => ListedRoom(
+  ListedRoom copyWith({int? head, String? kind, int? members, int? n, String? name, String? room, bool? Function()? archived, Map<String, Object?>? Function()? attributes, bool? Function()? frozen, bool? Function()? hidden, bool? Function()? hold, LastMessage? Function()? last, bool? Function()? managed, bool? Function()? markedUnread, int? Function()? maxLength, String? Function()? mentionAll, int? Function()? mentions, bool? Function()? muted, int? Function()? mutedUntil, bool? Function()? noFiles, String? Function()? notify, String? Function()? notifyOwn, int? Function()? notifyUntil, String? Function()? parent, Peer? Function()? peer, int? Function()? pinnedAt, int? Function()? read, int? Function()? recent, String? Function()? role, int? Function()? unread, int? Function()? visibleFrom}) => ListedRoom(
     head: head ?? this.head,
     kind: kind ?? this.kind,
     members: members ?? this.members,
@@ -1773,6 +1783,7 @@ final class ListedRoom {
     managed: managed == null ? this.managed : managed(),
     markedUnread: markedUnread == null ? this.markedUnread : markedUnread(),
     maxLength: maxLength == null ? this.maxLength : maxLength(),
+    mentionAll: mentionAll == null ? this.mentionAll : mentionAll(),
     mentions: mentions == null ? this.mentions : mentions(),
     muted: muted == null ? this.muted : muted(),
     mutedUntil: mutedUntil == null ? this.mutedUntil : mutedUntil(),
@@ -1780,6 +1791,7 @@ final class ListedRoom {
     notify: notify == null ? this.notify : notify(),
     notifyOwn: notifyOwn == null ? this.notifyOwn : notifyOwn(),
     notifyUntil: notifyUntil == null ? this.notifyUntil : notifyUntil(),
+    parent: parent == null ? this.parent : parent(),
     peer: peer == null ? this.peer : peer(),
     pinnedAt: pinnedAt == null ? this.pinnedAt : pinnedAt(),
     read: read == null ? this.read : read(),
@@ -2281,8 +2293,55 @@ final class MembersPage {
   Map<String, Object?> toJson() => {'members': members, 'more': more, 'total': total, 'next': ?next};
 }
 
+final class Annotated {
+  const Annotated({this.changed = false, this.room = '', this.seq = 0, this.ver = 0});
+
+  factory Annotated.fromJson(Object? json) {
+    final fields = j.read<j.JsonObject>(json);
+    return Annotated(
+      changed: j.optional(j.read<bool>, fields['changed']) ?? false,
+      room: j.optional(j.read<String>, fields['room']) ?? '',
+      seq: j.optional(j.read<int>, fields['seq']) ?? 0,
+      ver: j.optional(j.read<int>, fields['ver']) ?? 0,
+    );
+  }
+
+  /// the message had other annotations before
+  final bool changed;
+  /// id of the room
+  final String room;
+  /// seq of the message
+  final int seq;
+  /// seq of the message's newest edit, or else its own
+  final int ver;
+
+  Map<String, Object?> toJson() => {'changed': changed, 'room': room, 'seq': seq, 'ver': ver};
+}
+
+final class RefusedUser {
+  const RefusedUser({this.code = '', this.detail = '', this.user = ''});
+
+  factory RefusedUser.fromJson(Object? json) {
+    final fields = j.read<j.JsonObject>(json);
+    return RefusedUser(
+      code: j.optional(j.read<String>, fields['code']) ?? '',
+      detail: j.optional(j.read<String>, fields['detail']) ?? '',
+      user: j.optional(j.read<String>, fields['user']) ?? '',
+    );
+  }
+
+  /// the error code that a call for this user alone would get
+  final String code;
+  /// the cause, for people
+  final String detail;
+  /// name of the user
+  final String user;
+
+  Map<String, Object?> toJson() => {'code': code, 'detail': detail, 'user': user};
+}
+
 final class Acted {
-  const Acted({this.changed = false, this.room = '', this.seq = 0, this.pending, this.ts});
+  const Acted({this.changed = false, this.room = '', this.seq = 0, this.held, this.pending, this.refused, this.ts});
 
   factory Acted.fromJson(Object? json) {
     final fields = j.read<j.JsonObject>(json);
@@ -2290,7 +2349,9 @@ final class Acted {
       changed: j.optional(j.read<bool>, fields['changed']) ?? false,
       room: j.optional(j.read<String>, fields['room']) ?? '',
       seq: j.optional(j.read<int>, fields['seq']) ?? 0,
+      held: j.optional(j.listOf(j.read<String>), fields['held']),
       pending: j.optional(j.read<bool>, fields['pending']),
+      refused: j.optional(j.listOf(RefusedUser.fromJson), fields['refused']),
       ts: j.optional(j.read<int>, fields['ts']),
     );
   }
@@ -2301,12 +2362,16 @@ final class Acted {
   final String room;
   /// seq of the entry that records the action
   final int seq;
+  /// children whose messages delete_messages has left, because of a hold
+  final List<String>? held;
   /// the invited user becomes a member only by room.join
   final bool? pending;
+  /// with users: those for whom the call has no effect
+  final List<RefusedUser>? refused;
   /// time in ms since the epoch
   final int? ts;
 
-  Map<String, Object?> toJson() => {'changed': changed, 'room': room, 'seq': seq, 'pending': ?pending, 'ts': ?ts};
+  Map<String, Object?> toJson() => {'changed': changed, 'room': room, 'seq': seq, 'held': ?held, 'pending': ?pending, 'refused': ?refused, 'ts': ?ts};
 }
 
 final class Audited {
@@ -3074,7 +3139,7 @@ final class Announcement {
 }
 
 final class RoomInfo {
-  const RoomInfo({this.createdAt = 0, this.first = 0, this.frozen = false, this.guest = '', this.head = 0, this.kind = '', this.liveIntervalMs = 0, this.members = 0, this.n = 0, this.name = '', this.pinned = const [], this.room = '', this.slowMode = 0, this.state = '', this.stateIntervalMs = 0, this.announcement, this.archived, this.attributes, this.beforeSend, this.hidden, this.history, this.hold, this.managed, this.markedUnread, this.maxLength, this.mentions, this.minLevel, this.muteReason, this.muted, this.mutedUntil, this.noFiles, this.noRepeats, this.notify, this.notifyDefault, this.notifyOwn, this.notifyUntil, this.peer, this.pending, this.pinnedAt, this.role, this.visibleFrom});
+  const RoomInfo({this.createdAt = 0, this.first = 0, this.frozen = false, this.guest = '', this.head = 0, this.kind = '', this.liveIntervalMs = 0, this.members = 0, this.n = 0, this.name = '', this.pinned = const [], this.room = '', this.slowMode = 0, this.state = '', this.stateIntervalMs = 0, this.announcement, this.archived, this.attributes, this.beforeSend, this.children, this.hidden, this.history, this.hold, this.managed, this.markedUnread, this.maxLength, this.mentionAll, this.mentions, this.minLevel, this.muteReason, this.muted, this.mutedUntil, this.noFiles, this.noRepeats, this.notify, this.notifyDefault, this.notifyOwn, this.notifyUntil, this.parent, this.peer, this.pending, this.pinnedAt, this.quiet, this.role, this.visibleFrom});
 
   factory RoomInfo.fromJson(Object? json) {
     final fields = j.read<j.JsonObject>(json);
@@ -3098,12 +3163,14 @@ final class RoomInfo {
       archived: j.optional(j.read<bool>, fields['archived']),
       attributes: j.optional(j.mapOf(j.read<Object?>), fields['attributes']),
       beforeSend: j.optional(j.read<String>, fields['before_send']),
+      children: j.optional(j.listOf(j.read<String>), fields['children']),
       hidden: j.optional(j.read<bool>, fields['hidden']),
       history: j.optional(j.read<String>, fields['history']),
       hold: j.optional(j.read<bool>, fields['hold']),
       managed: j.optional(j.read<bool>, fields['managed']),
       markedUnread: j.optional(j.read<bool>, fields['marked_unread']),
       maxLength: j.optional(j.read<int>, fields['max_length']),
+      mentionAll: j.optional(j.read<String>, fields['mention_all']),
       mentions: j.optional(j.read<int>, fields['mentions']),
       minLevel: j.optional(j.read<int>, fields['min_level']),
       muteReason: j.optional(j.read<String>, fields['mute_reason']),
@@ -3115,9 +3182,11 @@ final class RoomInfo {
       notifyDefault: j.optional(j.read<String>, fields['notify_default']),
       notifyOwn: j.optional(j.read<String>, fields['notify_own']),
       notifyUntil: j.optional(j.read<int>, fields['notify_until']),
+      parent: j.optional(j.read<String>, fields['parent']),
       peer: j.optional(Peer.fromJson, fields['peer']),
       pending: j.optional(j.read<bool>, fields['pending']),
       pinnedAt: j.optional(j.read<int>, fields['pinned_at']),
+      quiet: j.optional(j.read<bool>, fields['quiet']),
       role: j.optional(j.read<String>, fields['role']),
       visibleFrom: j.optional(j.read<int>, fields['visible_from']),
     );
@@ -3161,6 +3230,8 @@ final class RoomInfo {
   final Map<String, Object?>? attributes;
   /// whether the before-send hook is asked, and the outcome if it does not answer; absent = as configured on the nodes
   final String? beforeSend;
+  /// the rooms that have this one as their parent, oldest first
+  final List<String>? children;
   /// you have hidden the room; a direct room is hidden until its next message
   final bool? hidden;
   /// new members read nothing from before their joining; absent = they read everything
@@ -3173,6 +3244,8 @@ final class RoomInfo {
   final bool? markedUnread;
   /// the most characters of a message's text; absent = no limit
   final int? maxLength;
+  /// who may mention all~; absent = all members
+  final String? mentionAll;
   /// unread messages that mention you, at most 100
   final int? mentions;
   /// lowest user level that may write; absent = no limit
@@ -3195,18 +3268,22 @@ final class RoomInfo {
   final String? notifyOwn;
   /// when notify_own ends, in ms since the epoch; absent = no end
   final int? notifyUntil;
+  /// the room whose members, roles, mutes and bans this one has
+  final String? parent;
   /// the other user of a direct room
   final Peer? peer;
   /// from room.create: the invited users become members only by room.join
   final bool? pending;
   /// when you pinned the room in your list, in ms since the epoch
   final int? pinnedAt;
+  /// a change of members appends no entry, and notifies nobody
+  final bool? quiet;
   /// your role; absent if you are not a member
   final String? role;
   /// the first seq that you can read, if the room hides its history or you have cleared it
   final int? visibleFrom;
 
-  Map<String, Object?> toJson() => {'created_at': createdAt, 'first': first, 'frozen': frozen, 'guest': guest, 'head': head, 'kind': kind, 'live_interval_ms': liveIntervalMs, 'members': members, 'n': n, 'name': name, 'pinned': pinned, 'room': room, 'slow_mode': slowMode, 'state': state, 'state_interval_ms': stateIntervalMs, 'announcement': ?announcement, 'archived': ?archived, 'attributes': ?attributes, 'before_send': ?beforeSend, 'hidden': ?hidden, 'history': ?history, 'hold': ?hold, 'managed': ?managed, 'marked_unread': ?markedUnread, 'max_length': ?maxLength, 'mentions': ?mentions, 'min_level': ?minLevel, 'mute_reason': ?muteReason, 'muted': ?muted, 'muted_until': ?mutedUntil, 'no_files': ?noFiles, 'no_repeats': ?noRepeats, 'notify': ?notify, 'notify_default': ?notifyDefault, 'notify_own': ?notifyOwn, 'notify_until': ?notifyUntil, 'peer': ?peer, 'pending': ?pending, 'pinned_at': ?pinnedAt, 'role': ?role, 'visible_from': ?visibleFrom};
+  Map<String, Object?> toJson() => {'created_at': createdAt, 'first': first, 'frozen': frozen, 'guest': guest, 'head': head, 'kind': kind, 'live_interval_ms': liveIntervalMs, 'members': members, 'n': n, 'name': name, 'pinned': pinned, 'room': room, 'slow_mode': slowMode, 'state': state, 'state_interval_ms': stateIntervalMs, 'announcement': ?announcement, 'archived': ?archived, 'attributes': ?attributes, 'before_send': ?beforeSend, 'children': ?children, 'hidden': ?hidden, 'history': ?history, 'hold': ?hold, 'managed': ?managed, 'marked_unread': ?markedUnread, 'max_length': ?maxLength, 'mention_all': ?mentionAll, 'mentions': ?mentions, 'min_level': ?minLevel, 'mute_reason': ?muteReason, 'muted': ?muted, 'muted_until': ?mutedUntil, 'no_files': ?noFiles, 'no_repeats': ?noRepeats, 'notify': ?notify, 'notify_default': ?notifyDefault, 'notify_own': ?notifyOwn, 'notify_until': ?notifyUntil, 'parent': ?parent, 'peer': ?peer, 'pending': ?pending, 'pinned_at': ?pinnedAt, 'quiet': ?quiet, 'role': ?role, 'visible_from': ?visibleFrom};
 }
 
 final class RoomDeleted {
@@ -3317,7 +3394,7 @@ final class MemberBlock {
 }
 
 final class ManagedRoom {
-  const ManagedRoom({this.changed = false, this.created = false, this.createdAt = 0, this.first = 0, this.frozen = false, this.guest = '', this.head = 0, this.kind = '', this.liveIntervalMs = 0, this.members = 0, this.n = 0, this.name = '', this.pinned = const [], this.room = '', this.slowMode = 0, this.state = '', this.stateIntervalMs = 0, this.announcement, this.archived, this.attributes, this.banned, this.beforeSend, this.blocks, this.cleanedNames, this.droppedPictures, this.hidden, this.history, this.hold, this.managed, this.markedUnread, this.maxLength, this.mentions, this.minLevel, this.muteReason, this.muted, this.mutedUntil, this.noFiles, this.noRepeats, this.notify, this.notifyDefault, this.notifyOwn, this.notifyUntil, this.peer, this.pending, this.pinnedAt, this.role, this.visibleFrom});
+  const ManagedRoom({this.changed = false, this.created = false, this.createdAt = 0, this.first = 0, this.frozen = false, this.guest = '', this.head = 0, this.kind = '', this.liveIntervalMs = 0, this.members = 0, this.n = 0, this.name = '', this.pinned = const [], this.room = '', this.slowMode = 0, this.state = '', this.stateIntervalMs = 0, this.announcement, this.archived, this.attributes, this.banned, this.beforeSend, this.blocks, this.children, this.cleanedNames, this.droppedPictures, this.filling, this.hidden, this.history, this.hold, this.managed, this.markedUnread, this.maxLength, this.mentionAll, this.mentions, this.minLevel, this.muteReason, this.muted, this.mutedUntil, this.noFiles, this.noRepeats, this.notify, this.notifyDefault, this.notifyOwn, this.notifyUntil, this.parent, this.peer, this.pending, this.pinnedAt, this.quiet, this.role, this.visibleFrom});
 
   factory ManagedRoom.fromJson(Object? json) {
     final fields = j.read<j.JsonObject>(json);
@@ -3345,14 +3422,17 @@ final class ManagedRoom {
       banned: j.optional(j.listOf(j.read<String>), fields['banned']),
       beforeSend: j.optional(j.read<String>, fields['before_send']),
       blocks: j.optional(j.listOf(MemberBlock.fromJson), fields['blocks']),
+      children: j.optional(j.listOf(j.read<String>), fields['children']),
       cleanedNames: j.optional(j.listOf(j.read<String>), fields['cleaned_names']),
       droppedPictures: j.optional(j.listOf(j.read<String>), fields['dropped_pictures']),
+      filling: j.optional(j.read<bool>, fields['filling']),
       hidden: j.optional(j.read<bool>, fields['hidden']),
       history: j.optional(j.read<String>, fields['history']),
       hold: j.optional(j.read<bool>, fields['hold']),
       managed: j.optional(j.read<bool>, fields['managed']),
       markedUnread: j.optional(j.read<bool>, fields['marked_unread']),
       maxLength: j.optional(j.read<int>, fields['max_length']),
+      mentionAll: j.optional(j.read<String>, fields['mention_all']),
       mentions: j.optional(j.read<int>, fields['mentions']),
       minLevel: j.optional(j.read<int>, fields['min_level']),
       muteReason: j.optional(j.read<String>, fields['mute_reason']),
@@ -3364,9 +3444,11 @@ final class ManagedRoom {
       notifyDefault: j.optional(j.read<String>, fields['notify_default']),
       notifyOwn: j.optional(j.read<String>, fields['notify_own']),
       notifyUntil: j.optional(j.read<int>, fields['notify_until']),
+      parent: j.optional(j.read<String>, fields['parent']),
       peer: j.optional(Peer.fromJson, fields['peer']),
       pending: j.optional(j.read<bool>, fields['pending']),
       pinnedAt: j.optional(j.read<int>, fields['pinned_at']),
+      quiet: j.optional(j.read<bool>, fields['quiet']),
       role: j.optional(j.read<String>, fields['role']),
       visibleFrom: j.optional(j.read<int>, fields['visible_from']),
     );
@@ -3418,10 +3500,14 @@ final class ManagedRoom {
   final String? beforeSend;
   /// blocks between members of a private room
   final List<MemberBlock>? blocks;
+  /// the rooms that have this one as their parent, oldest first
+  final List<String>? children;
   /// listed users whose name was shortened or cleaned
   final List<String>? cleanedNames;
   /// listed users whose picture was too long to use
   final List<String>? droppedPictures;
+  /// some members of the parent are still being added
+  final bool? filling;
   /// you have hidden the room; a direct room is hidden until its next message
   final bool? hidden;
   /// new members read nothing from before their joining; absent = they read everything
@@ -3434,6 +3520,8 @@ final class ManagedRoom {
   final bool? markedUnread;
   /// the most characters of a message's text; absent = no limit
   final int? maxLength;
+  /// who may mention all~; absent = all members
+  final String? mentionAll;
   /// unread messages that mention you, at most 100
   final int? mentions;
   /// lowest user level that may write; absent = no limit
@@ -3456,18 +3544,22 @@ final class ManagedRoom {
   final String? notifyOwn;
   /// when notify_own ends, in ms since the epoch; absent = no end
   final int? notifyUntil;
+  /// the room whose members, roles, mutes and bans this one has
+  final String? parent;
   /// the other user of a direct room
   final Peer? peer;
   /// from room.create: the invited users become members only by room.join
   final bool? pending;
   /// when you pinned the room in your list, in ms since the epoch
   final int? pinnedAt;
+  /// a change of members appends no entry, and notifies nobody
+  final bool? quiet;
   /// your role; absent if you are not a member
   final String? role;
   /// the first seq that you can read, if the room hides its history or you have cleared it
   final int? visibleFrom;
 
-  Map<String, Object?> toJson() => {'changed': changed, 'created': created, 'created_at': createdAt, 'first': first, 'frozen': frozen, 'guest': guest, 'head': head, 'kind': kind, 'live_interval_ms': liveIntervalMs, 'members': members, 'n': n, 'name': name, 'pinned': pinned, 'room': room, 'slow_mode': slowMode, 'state': state, 'state_interval_ms': stateIntervalMs, 'announcement': ?announcement, 'archived': ?archived, 'attributes': ?attributes, 'banned': ?banned, 'before_send': ?beforeSend, 'blocks': ?blocks, 'cleaned_names': ?cleanedNames, 'dropped_pictures': ?droppedPictures, 'hidden': ?hidden, 'history': ?history, 'hold': ?hold, 'managed': ?managed, 'marked_unread': ?markedUnread, 'max_length': ?maxLength, 'mentions': ?mentions, 'min_level': ?minLevel, 'mute_reason': ?muteReason, 'muted': ?muted, 'muted_until': ?mutedUntil, 'no_files': ?noFiles, 'no_repeats': ?noRepeats, 'notify': ?notify, 'notify_default': ?notifyDefault, 'notify_own': ?notifyOwn, 'notify_until': ?notifyUntil, 'peer': ?peer, 'pending': ?pending, 'pinned_at': ?pinnedAt, 'role': ?role, 'visible_from': ?visibleFrom};
+  Map<String, Object?> toJson() => {'changed': changed, 'created': created, 'created_at': createdAt, 'first': first, 'frozen': frozen, 'guest': guest, 'head': head, 'kind': kind, 'live_interval_ms': liveIntervalMs, 'members': members, 'n': n, 'name': name, 'pinned': pinned, 'room': room, 'slow_mode': slowMode, 'state': state, 'state_interval_ms': stateIntervalMs, 'announcement': ?announcement, 'archived': ?archived, 'attributes': ?attributes, 'banned': ?banned, 'before_send': ?beforeSend, 'blocks': ?blocks, 'children': ?children, 'cleaned_names': ?cleanedNames, 'dropped_pictures': ?droppedPictures, 'filling': ?filling, 'hidden': ?hidden, 'history': ?history, 'hold': ?hold, 'managed': ?managed, 'marked_unread': ?markedUnread, 'max_length': ?maxLength, 'mention_all': ?mentionAll, 'mentions': ?mentions, 'min_level': ?minLevel, 'mute_reason': ?muteReason, 'muted': ?muted, 'muted_until': ?mutedUntil, 'no_files': ?noFiles, 'no_repeats': ?noRepeats, 'notify': ?notify, 'notify_default': ?notifyDefault, 'notify_own': ?notifyOwn, 'notify_until': ?notifyUntil, 'parent': ?parent, 'peer': ?peer, 'pending': ?pending, 'pinned_at': ?pinnedAt, 'quiet': ?quiet, 'role': ?role, 'visible_from': ?visibleFrom};
 }
 
 final class RoomsPage {

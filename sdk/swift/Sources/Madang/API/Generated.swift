@@ -213,6 +213,11 @@ extension Call {
         Self(name: "members", params: ["room": room, "after": after, "limit": limit, "q": q])
     }
 
+    /// Attach data to a message without editing it, as an admin
+    public static func messageAnnotate(annotations: [String: JSON], room: String, seq: Int, ifVer: Int? = nil) -> Self where Result == API.Annotated {
+        Self(name: "message.annotate", params: ["annotations": annotations, "room": room, "seq": seq, "if_ver": ifVer])
+    }
+
     /// Send an announcement to a room
     public static func modAnnounce(room: String, data: JSON? = nil, text: String? = nil) -> Self where Result == API.Acted {
         Self(name: "mod.announce", params: ["room": room, "data": data, "text": text])
@@ -248,9 +253,9 @@ extension Call {
         Self(name: "mod.freeze", params: ["room": room, "reason": reason])
     }
 
-    /// Remove a member, or withdraw an invitation
-    public static func modKick(room: String, user: String, reason: String? = nil) -> Self where Result == API.Acted {
-        Self(name: "mod.kick", params: ["room": room, "user": user, "reason": reason])
+    /// Remove members, or withdraw invitations
+    public static func modKick(room: String, user: String? = nil, reason: String? = nil, users: [String]? = nil) -> Self where Result == API.Acted {
+        Self(name: "mod.kick", params: ["room": room, "reason": reason, "user": user, "users": users])
     }
 
     /// Set the lowest user level that may write
@@ -443,9 +448,9 @@ extension Call {
         Self(name: "room.invitations", params: ["room": room, "after": after, "limit": limit])
     }
 
-    /// Make a user a member, or invite them if they must accept
-    public static func roomInvite(room: String, user: String, reason: String? = nil) -> Self where Result == API.Acted {
-        Self(name: "room.invite", params: ["room": room, "user": user, "reason": reason])
+    /// Make users members, or invite them if they must accept
+    public static func roomInvite(room: String, user: String? = nil, reason: String? = nil, users: [String]? = nil) -> Self where Result == API.Acted {
+        Self(name: "room.invite", params: ["room": room, "reason": reason, "user": user, "users": users])
     }
 
     /// Join a public room, or accept an invitation
@@ -459,8 +464,8 @@ extension Call {
     }
 
     /// Create a managed room or bring it to this state, as an admin or a service
-    public static func roomPut(room: String, attributes: [String: JSON]? = nil, frozen: Bool? = nil, guest: String? = nil, history: String? = nil, kind: String? = nil, maxLength: Int? = nil, members: [API.ManagedMember]? = nil, name: String? = nil, noFiles: Bool? = nil, slowMode: Int? = nil, minLevel: Int? = nil, noRepeats: Bool? = nil) -> Self where Result == API.ManagedRoom {
-        Self(name: "room.put", params: ["room": room, "attributes": attributes, "frozen": frozen, "guest": guest, "history": history, "kind": kind, "max_length": maxLength, "members": members, "min_level": minLevel, "name": name, "no_files": noFiles, "no_repeats": noRepeats, "slow_mode": slowMode])
+    public static func roomPut(room: String, attributes: [String: JSON]? = nil, frozen: Bool? = nil, guest: String? = nil, history: String? = nil, kind: String? = nil, maxLength: Int? = nil, members: [API.ManagedMember]? = nil, name: String? = nil, noFiles: Bool? = nil, slowMode: Int? = nil, minLevel: Int? = nil, noRepeats: Bool? = nil, mentionAll: String? = nil, parent: String? = nil, quiet: Bool? = nil) -> Self where Result == API.ManagedRoom {
+        Self(name: "room.put", params: ["room": room, "attributes": attributes, "frozen": frozen, "guest": guest, "history": history, "kind": kind, "max_length": maxLength, "members": members, "mention_all": mentionAll, "min_level": minLevel, "name": name, "no_files": noFiles, "no_repeats": noRepeats, "parent": parent, "quiet": quiet, "slow_mode": slowMode])
     }
 
     /// Lift the hold of a room, as an admin
@@ -474,8 +479,8 @@ extension Call {
     }
 
     /// Change the settings of a room, as an owner
-    public static func roomSet(room: String, attributes: [String: JSON]? = nil, beforeSend: String? = nil, guest: String? = nil, history: String? = nil, kind: String? = nil, liveIntervalMs: Int? = nil, maxLength: Int? = nil, name: String? = nil, noFiles: Bool? = nil, notify: String? = nil, state: String? = nil, stateIntervalMs: Int? = nil) -> Self where Result == API.RoomInfo {
-        Self(name: "room.set", params: ["room": room, "attributes": attributes, "before_send": beforeSend, "guest": guest, "history": history, "kind": kind, "live_interval_ms": liveIntervalMs, "max_length": maxLength, "name": name, "no_files": noFiles, "notify": notify, "state": state, "state_interval_ms": stateIntervalMs])
+    public static func roomSet(room: String, attributes: [String: JSON]? = nil, beforeSend: String? = nil, guest: String? = nil, history: String? = nil, kind: String? = nil, liveIntervalMs: Int? = nil, maxLength: Int? = nil, name: String? = nil, noFiles: Bool? = nil, notify: String? = nil, state: String? = nil, stateIntervalMs: Int? = nil, mentionAll: String? = nil) -> Self where Result == API.RoomInfo {
+        Self(name: "room.set", params: ["room": room, "attributes": attributes, "before_send": beforeSend, "guest": guest, "history": history, "kind": kind, "live_interval_ms": liveIntervalMs, "max_length": maxLength, "mention_all": mentionAll, "name": name, "no_files": noFiles, "notify": notify, "state": state, "state_interval_ms": stateIntervalMs])
     }
 
     /// List your rooms, the public rooms, or as an admin all rooms
@@ -484,8 +489,8 @@ extension Call {
     }
 
     /// Search messages, newest first
-    public static func search(cursor: String? = nil, desk: Bool? = nil, from: String? = nil, fromTs: Int? = nil, limit: Int? = nil, q: String? = nil, room: String? = nil, untilTs: Int? = nil) -> Self where Result == API.Found {
-        Self(name: "search", params: ["cursor": cursor, "desk": desk, "from": from, "from_ts": fromTs, "limit": limit, "q": q, "room": room, "until_ts": untilTs])
+    public static func search(cursor: String? = nil, desk: Bool? = nil, from: String? = nil, fromTs: Int? = nil, limit: Int? = nil, q: String? = nil, room: String? = nil, untilTs: Int? = nil, children: Bool? = nil) -> Self where Result == API.Found {
+        Self(name: "search", params: ["children": children, "cursor": cursor, "desk": desk, "from": from, "from_ts": fromTs, "limit": limit, "q": q, "room": room, "until_ts": untilTs])
     }
 
     /// Change the settings of a connection
@@ -1993,6 +1998,8 @@ extension API {
         public var markedUnread: Bool?
         /// the most characters of a message's text; absent = no limit
         public var maxLength: Int?
+        /// who may mention all~; absent = all members
+        public var mentionAll: String?
         /// unread messages that mention you, at most 100
         public var mentions: Int?
         /// a moderator has forbidden you to write
@@ -2007,6 +2014,8 @@ extension API {
         public var notifyOwn: String?
         /// when notify_own ends, in ms since the epoch; absent = no end
         public var notifyUntil: Int?
+        /// the room whose members, roles, mutes and bans this one has
+        public var parent: String?
         /// the other user of a direct room
         public var peer: Peer?
         /// when you pinned the room in your list, in ms since the epoch
@@ -2022,7 +2031,7 @@ extension API {
         /// the first seq that you can read, if the room hides its history or you have cleared it
         public var visibleFrom: Int?
 
-        public init(head: Int = 0, kind: String = "", members: Int = 0, n: Int = 0, name: String = "", room: String = "", archived: Bool? = nil, attributes: [String: JSON]? = nil, frozen: Bool? = nil, hidden: Bool? = nil, last: LastMessage? = nil, managed: Bool? = nil, markedUnread: Bool? = nil, maxLength: Int? = nil, mentions: Int? = nil, muted: Bool? = nil, mutedUntil: Int? = nil, noFiles: Bool? = nil, notify: String? = nil, notifyOwn: String? = nil, notifyUntil: Int? = nil, peer: Peer? = nil, pinnedAt: Int? = nil, read: Int? = nil, recent: Int? = nil, role: String? = nil, unread: Int? = nil, visibleFrom: Int? = nil, hold: Bool? = nil) {
+        public init(head: Int = 0, kind: String = "", members: Int = 0, n: Int = 0, name: String = "", room: String = "", archived: Bool? = nil, attributes: [String: JSON]? = nil, frozen: Bool? = nil, hidden: Bool? = nil, last: LastMessage? = nil, managed: Bool? = nil, markedUnread: Bool? = nil, maxLength: Int? = nil, mentions: Int? = nil, muted: Bool? = nil, mutedUntil: Int? = nil, noFiles: Bool? = nil, notify: String? = nil, notifyOwn: String? = nil, notifyUntil: Int? = nil, peer: Peer? = nil, pinnedAt: Int? = nil, read: Int? = nil, recent: Int? = nil, role: String? = nil, unread: Int? = nil, visibleFrom: Int? = nil, hold: Bool? = nil, mentionAll: String? = nil, parent: String? = nil) {
             self.head = head
             self.kind = kind
             self.members = members
@@ -2038,6 +2047,7 @@ extension API {
             self.managed = managed
             self.markedUnread = markedUnread
             self.maxLength = maxLength
+            self.mentionAll = mentionAll
             self.mentions = mentions
             self.muted = muted
             self.mutedUntil = mutedUntil
@@ -2045,6 +2055,7 @@ extension API {
             self.notify = notify
             self.notifyOwn = notifyOwn
             self.notifyUntil = notifyUntil
+            self.parent = parent
             self.peer = peer
             self.pinnedAt = pinnedAt
             self.read = read
@@ -2071,6 +2082,7 @@ extension API {
             self.managed = try fields.value("managed", Bool.self)
             self.markedUnread = try fields.value("marked_unread", Bool.self)
             self.maxLength = try fields.value("max_length", Int.self)
+            self.mentionAll = try fields.value("mention_all", String.self)
             self.mentions = try fields.value("mentions", Int.self)
             self.muted = try fields.value("muted", Bool.self)
             self.mutedUntil = try fields.value("muted_until", Int.self)
@@ -2078,6 +2090,7 @@ extension API {
             self.notify = try fields.value("notify", String.self)
             self.notifyOwn = try fields.value("notify_own", String.self)
             self.notifyUntil = try fields.value("notify_until", Int.self)
+            self.parent = try fields.value("parent", String.self)
             self.peer = try fields.value("peer", Peer.self)
             self.pinnedAt = try fields.value("pinned_at", Int.self)
             self.read = try fields.value("read", Int.self)
@@ -2088,7 +2101,7 @@ extension API {
         }
 
         public func encode(to encoder: any Encoder) throws {
-            try (["head": head, "kind": kind, "members": members, "n": n, "name": name, "room": room, "archived": archived, "attributes": attributes, "frozen": frozen, "hidden": hidden, "hold": hold, "last": last, "managed": managed, "marked_unread": markedUnread, "max_length": maxLength, "mentions": mentions, "muted": muted, "muted_until": mutedUntil, "no_files": noFiles, "notify": notify, "notify_own": notifyOwn, "notify_until": notifyUntil, "peer": peer, "pinned_at": pinnedAt, "read": read, "recent": recent, "role": role, "unread": unread, "visible_from": visibleFrom] as Fields).encode(to: encoder)
+            try (["head": head, "kind": kind, "members": members, "n": n, "name": name, "room": room, "archived": archived, "attributes": attributes, "frozen": frozen, "hidden": hidden, "hold": hold, "last": last, "managed": managed, "marked_unread": markedUnread, "max_length": maxLength, "mention_all": mentionAll, "mentions": mentions, "muted": muted, "muted_until": mutedUntil, "no_files": noFiles, "notify": notify, "notify_own": notifyOwn, "notify_until": notifyUntil, "parent": parent, "peer": peer, "pinned_at": pinnedAt, "read": read, "recent": recent, "role": role, "unread": unread, "visible_from": visibleFrom] as Fields).encode(to: encoder)
         }
     }
 
@@ -2690,6 +2703,62 @@ extension API {
         }
     }
 
+    public struct Annotated: Codable, Hashable, Sendable {
+        /// the message had other annotations before
+        public var changed: Bool
+        /// id of the room
+        public var room: String
+        /// seq of the message
+        public var seq: Int
+        /// seq of the message's newest edit, or else its own
+        public var ver: Int
+
+        public init(changed: Bool = false, room: String = "", seq: Int = 0, ver: Int = 0) {
+            self.changed = changed
+            self.room = room
+            self.seq = seq
+            self.ver = ver
+        }
+
+        public init(from decoder: any Decoder) throws {
+            let fields = try FieldReader(decoder)
+            self.changed = try fields.value("changed", Bool.self) ?? false
+            self.room = try fields.value("room", String.self) ?? ""
+            self.seq = try fields.value("seq", Int.self) ?? 0
+            self.ver = try fields.value("ver", Int.self) ?? 0
+        }
+
+        public func encode(to encoder: any Encoder) throws {
+            try (["changed": changed, "room": room, "seq": seq, "ver": ver] as Fields).encode(to: encoder)
+        }
+    }
+
+    public struct RefusedUser: Codable, Hashable, Sendable {
+        /// the error code that a call for this user alone would get
+        public var code: String
+        /// the cause, for people
+        public var detail: String
+        /// name of the user
+        public var user: String
+
+        public init(code: String = "", detail: String = "", user: String = "") {
+            self.code = code
+            self.detail = detail
+            self.user = user
+        }
+
+        public init(from decoder: any Decoder) throws {
+            let fields = try FieldReader(decoder)
+            self.code = try fields.value("code", String.self) ?? ""
+            self.detail = try fields.value("detail", String.self) ?? ""
+            self.user = try fields.value("user", String.self) ?? ""
+        }
+
+        public func encode(to encoder: any Encoder) throws {
+            try (["code": code, "detail": detail, "user": user] as Fields).encode(to: encoder)
+        }
+    }
+
     public struct Acted: Codable, Hashable, Sendable {
         /// false if there was nothing to change
         public var changed: Bool
@@ -2697,16 +2766,22 @@ extension API {
         public var room: String
         /// seq of the entry that records the action
         public var seq: Int
+        /// children whose messages delete_messages has left, because of a hold
+        public var held: [String]?
         /// the invited user becomes a member only by room.join
         public var pending: Bool?
+        /// with users: those for whom the call has no effect
+        public var refused: [RefusedUser]?
         /// time in ms since the epoch
         public var ts: Int?
 
-        public init(changed: Bool = false, room: String = "", seq: Int = 0, pending: Bool? = nil, ts: Int? = nil) {
+        public init(changed: Bool = false, room: String = "", seq: Int = 0, pending: Bool? = nil, ts: Int? = nil, held: [String]? = nil, refused: [RefusedUser]? = nil) {
             self.changed = changed
             self.room = room
             self.seq = seq
+            self.held = held
             self.pending = pending
+            self.refused = refused
             self.ts = ts
         }
 
@@ -2715,12 +2790,14 @@ extension API {
             self.changed = try fields.value("changed", Bool.self) ?? false
             self.room = try fields.value("room", String.self) ?? ""
             self.seq = try fields.value("seq", Int.self) ?? 0
+            self.held = try fields.list("held", [String].self)
             self.pending = try fields.value("pending", Bool.self)
+            self.refused = try fields.list("refused", [RefusedUser].self)
             self.ts = try fields.value("ts", Int.self)
         }
 
         public func encode(to encoder: any Encoder) throws {
-            try (["changed": changed, "room": room, "seq": seq, "pending": pending, "ts": ts] as Fields).encode(to: encoder)
+            try (["changed": changed, "room": room, "seq": seq, "held": held, "pending": pending, "refused": refused, "ts": ts] as Fields).encode(to: encoder)
         }
     }
 
@@ -3692,6 +3769,8 @@ extension API {
         public var attributes: [String: JSON]?
         /// whether the before-send hook is asked, and the outcome if it does not answer; absent = as configured on the nodes
         public var beforeSend: String?
+        /// the rooms that have this one as their parent, oldest first
+        public var children: [String]?
         /// you have hidden the room; a direct room is hidden until its next message
         public var hidden: Bool?
         /// new members read nothing from before their joining; absent = they read everything
@@ -3704,6 +3783,8 @@ extension API {
         public var markedUnread: Bool?
         /// the most characters of a message's text; absent = no limit
         public var maxLength: Int?
+        /// who may mention all~; absent = all members
+        public var mentionAll: String?
         /// unread messages that mention you, at most 100
         public var mentions: Int?
         /// lowest user level that may write; absent = no limit
@@ -3726,18 +3807,22 @@ extension API {
         public var notifyOwn: String?
         /// when notify_own ends, in ms since the epoch; absent = no end
         public var notifyUntil: Int?
+        /// the room whose members, roles, mutes and bans this one has
+        public var parent: String?
         /// the other user of a direct room
         public var peer: Peer?
         /// from room.create: the invited users become members only by room.join
         public var pending: Bool?
         /// when you pinned the room in your list, in ms since the epoch
         public var pinnedAt: Int?
+        /// a change of members appends no entry, and notifies nobody
+        public var quiet: Bool?
         /// your role; absent if you are not a member
         public var role: String?
         /// the first seq that you can read, if the room hides its history or you have cleared it
         public var visibleFrom: Int?
 
-        public init(createdAt: Int = 0, first: Int = 0, frozen: Bool = false, guest: String = "", head: Int = 0, kind: String = "", liveIntervalMs: Int = 0, members: Int = 0, n: Int = 0, name: String = "", pinned: [Int] = [Int](), room: String = "", slowMode: Int = 0, state: String = "", stateIntervalMs: Int = 0, announcement: Announcement? = nil, archived: Bool? = nil, attributes: [String: JSON]? = nil, beforeSend: String? = nil, hidden: Bool? = nil, history: String? = nil, managed: Bool? = nil, markedUnread: Bool? = nil, maxLength: Int? = nil, mentions: Int? = nil, muted: Bool? = nil, mutedUntil: Int? = nil, noFiles: Bool? = nil, notify: String? = nil, notifyDefault: String? = nil, notifyOwn: String? = nil, notifyUntil: Int? = nil, peer: Peer? = nil, pending: Bool? = nil, pinnedAt: Int? = nil, role: String? = nil, visibleFrom: Int? = nil, minLevel: Int? = nil, muteReason: String? = nil, noRepeats: Bool? = nil, hold: Bool? = nil) {
+        public init(createdAt: Int = 0, first: Int = 0, frozen: Bool = false, guest: String = "", head: Int = 0, kind: String = "", liveIntervalMs: Int = 0, members: Int = 0, n: Int = 0, name: String = "", pinned: [Int] = [Int](), room: String = "", slowMode: Int = 0, state: String = "", stateIntervalMs: Int = 0, announcement: Announcement? = nil, archived: Bool? = nil, attributes: [String: JSON]? = nil, beforeSend: String? = nil, hidden: Bool? = nil, history: String? = nil, managed: Bool? = nil, markedUnread: Bool? = nil, maxLength: Int? = nil, mentions: Int? = nil, muted: Bool? = nil, mutedUntil: Int? = nil, noFiles: Bool? = nil, notify: String? = nil, notifyDefault: String? = nil, notifyOwn: String? = nil, notifyUntil: Int? = nil, peer: Peer? = nil, pending: Bool? = nil, pinnedAt: Int? = nil, role: String? = nil, visibleFrom: Int? = nil, minLevel: Int? = nil, muteReason: String? = nil, noRepeats: Bool? = nil, hold: Bool? = nil, children: [String]? = nil, mentionAll: String? = nil, parent: String? = nil, quiet: Bool? = nil) {
             self.createdAt = createdAt
             self.first = first
             self.frozen = frozen
@@ -3757,12 +3842,14 @@ extension API {
             self.archived = archived
             self.attributes = attributes
             self.beforeSend = beforeSend
+            self.children = children
             self.hidden = hidden
             self.history = history
             self.hold = hold
             self.managed = managed
             self.markedUnread = markedUnread
             self.maxLength = maxLength
+            self.mentionAll = mentionAll
             self.mentions = mentions
             self.minLevel = minLevel
             self.muteReason = muteReason
@@ -3774,9 +3861,11 @@ extension API {
             self.notifyDefault = notifyDefault
             self.notifyOwn = notifyOwn
             self.notifyUntil = notifyUntil
+            self.parent = parent
             self.peer = peer
             self.pending = pending
             self.pinnedAt = pinnedAt
+            self.quiet = quiet
             self.role = role
             self.visibleFrom = visibleFrom
         }
@@ -3802,12 +3891,14 @@ extension API {
             self.archived = try fields.value("archived", Bool.self)
             self.attributes = try fields.value("attributes", [String: JSON].self)
             self.beforeSend = try fields.value("before_send", String.self)
+            self.children = try fields.list("children", [String].self)
             self.hidden = try fields.value("hidden", Bool.self)
             self.history = try fields.value("history", String.self)
             self.hold = try fields.value("hold", Bool.self)
             self.managed = try fields.value("managed", Bool.self)
             self.markedUnread = try fields.value("marked_unread", Bool.self)
             self.maxLength = try fields.value("max_length", Int.self)
+            self.mentionAll = try fields.value("mention_all", String.self)
             self.mentions = try fields.value("mentions", Int.self)
             self.minLevel = try fields.value("min_level", Int.self)
             self.muteReason = try fields.value("mute_reason", String.self)
@@ -3819,15 +3910,17 @@ extension API {
             self.notifyDefault = try fields.value("notify_default", String.self)
             self.notifyOwn = try fields.value("notify_own", String.self)
             self.notifyUntil = try fields.value("notify_until", Int.self)
+            self.parent = try fields.value("parent", String.self)
             self.peer = try fields.value("peer", Peer.self)
             self.pending = try fields.value("pending", Bool.self)
             self.pinnedAt = try fields.value("pinned_at", Int.self)
+            self.quiet = try fields.value("quiet", Bool.self)
             self.role = try fields.value("role", String.self)
             self.visibleFrom = try fields.value("visible_from", Int.self)
         }
 
         public func encode(to encoder: any Encoder) throws {
-            try (["created_at": createdAt, "first": first, "frozen": frozen, "guest": guest, "head": head, "kind": kind, "live_interval_ms": liveIntervalMs, "members": members, "n": n, "name": name, "pinned": pinned, "room": room, "slow_mode": slowMode, "state": state, "state_interval_ms": stateIntervalMs, "announcement": announcement, "archived": archived, "attributes": attributes, "before_send": beforeSend, "hidden": hidden, "history": history, "hold": hold, "managed": managed, "marked_unread": markedUnread, "max_length": maxLength, "mentions": mentions, "min_level": minLevel, "mute_reason": muteReason, "muted": muted, "muted_until": mutedUntil, "no_files": noFiles, "no_repeats": noRepeats, "notify": notify, "notify_default": notifyDefault, "notify_own": notifyOwn, "notify_until": notifyUntil, "peer": peer, "pending": pending, "pinned_at": pinnedAt, "role": role, "visible_from": visibleFrom] as Fields).encode(to: encoder)
+            try (["created_at": createdAt, "first": first, "frozen": frozen, "guest": guest, "head": head, "kind": kind, "live_interval_ms": liveIntervalMs, "members": members, "n": n, "name": name, "pinned": pinned, "room": room, "slow_mode": slowMode, "state": state, "state_interval_ms": stateIntervalMs, "announcement": announcement, "archived": archived, "attributes": attributes, "before_send": beforeSend, "children": children, "hidden": hidden, "history": history, "hold": hold, "managed": managed, "marked_unread": markedUnread, "max_length": maxLength, "mention_all": mentionAll, "mentions": mentions, "min_level": minLevel, "mute_reason": muteReason, "muted": muted, "muted_until": mutedUntil, "no_files": noFiles, "no_repeats": noRepeats, "notify": notify, "notify_default": notifyDefault, "notify_own": notifyOwn, "notify_until": notifyUntil, "parent": parent, "peer": peer, "pending": pending, "pinned_at": pinnedAt, "quiet": quiet, "role": role, "visible_from": visibleFrom] as Fields).encode(to: encoder)
         }
     }
 
@@ -4004,10 +4097,14 @@ extension API {
         public var beforeSend: String?
         /// blocks between members of a private room
         public var blocks: [MemberBlock]?
+        /// the rooms that have this one as their parent, oldest first
+        public var children: [String]?
         /// listed users whose name was shortened or cleaned
         public var cleanedNames: [String]?
         /// listed users whose picture was too long to use
         public var droppedPictures: [String]?
+        /// some members of the parent are still being added
+        public var filling: Bool?
         /// you have hidden the room; a direct room is hidden until its next message
         public var hidden: Bool?
         /// new members read nothing from before their joining; absent = they read everything
@@ -4020,6 +4117,8 @@ extension API {
         public var markedUnread: Bool?
         /// the most characters of a message's text; absent = no limit
         public var maxLength: Int?
+        /// who may mention all~; absent = all members
+        public var mentionAll: String?
         /// unread messages that mention you, at most 100
         public var mentions: Int?
         /// lowest user level that may write; absent = no limit
@@ -4042,18 +4141,22 @@ extension API {
         public var notifyOwn: String?
         /// when notify_own ends, in ms since the epoch; absent = no end
         public var notifyUntil: Int?
+        /// the room whose members, roles, mutes and bans this one has
+        public var parent: String?
         /// the other user of a direct room
         public var peer: Peer?
         /// from room.create: the invited users become members only by room.join
         public var pending: Bool?
         /// when you pinned the room in your list, in ms since the epoch
         public var pinnedAt: Int?
+        /// a change of members appends no entry, and notifies nobody
+        public var quiet: Bool?
         /// your role; absent if you are not a member
         public var role: String?
         /// the first seq that you can read, if the room hides its history or you have cleared it
         public var visibleFrom: Int?
 
-        public init(changed: Bool = false, created: Bool = false, createdAt: Int = 0, first: Int = 0, frozen: Bool = false, guest: String = "", head: Int = 0, kind: String = "", liveIntervalMs: Int = 0, members: Int = 0, n: Int = 0, name: String = "", pinned: [Int] = [Int](), room: String = "", slowMode: Int = 0, state: String = "", stateIntervalMs: Int = 0, announcement: Announcement? = nil, archived: Bool? = nil, attributes: [String: JSON]? = nil, banned: [String]? = nil, beforeSend: String? = nil, blocks: [MemberBlock]? = nil, cleanedNames: [String]? = nil, droppedPictures: [String]? = nil, hidden: Bool? = nil, history: String? = nil, managed: Bool? = nil, markedUnread: Bool? = nil, maxLength: Int? = nil, mentions: Int? = nil, muted: Bool? = nil, mutedUntil: Int? = nil, noFiles: Bool? = nil, notify: String? = nil, notifyDefault: String? = nil, notifyOwn: String? = nil, notifyUntil: Int? = nil, peer: Peer? = nil, pending: Bool? = nil, pinnedAt: Int? = nil, role: String? = nil, visibleFrom: Int? = nil, minLevel: Int? = nil, muteReason: String? = nil, noRepeats: Bool? = nil, hold: Bool? = nil) {
+        public init(changed: Bool = false, created: Bool = false, createdAt: Int = 0, first: Int = 0, frozen: Bool = false, guest: String = "", head: Int = 0, kind: String = "", liveIntervalMs: Int = 0, members: Int = 0, n: Int = 0, name: String = "", pinned: [Int] = [Int](), room: String = "", slowMode: Int = 0, state: String = "", stateIntervalMs: Int = 0, announcement: Announcement? = nil, archived: Bool? = nil, attributes: [String: JSON]? = nil, banned: [String]? = nil, beforeSend: String? = nil, blocks: [MemberBlock]? = nil, cleanedNames: [String]? = nil, droppedPictures: [String]? = nil, hidden: Bool? = nil, history: String? = nil, managed: Bool? = nil, markedUnread: Bool? = nil, maxLength: Int? = nil, mentions: Int? = nil, muted: Bool? = nil, mutedUntil: Int? = nil, noFiles: Bool? = nil, notify: String? = nil, notifyDefault: String? = nil, notifyOwn: String? = nil, notifyUntil: Int? = nil, peer: Peer? = nil, pending: Bool? = nil, pinnedAt: Int? = nil, role: String? = nil, visibleFrom: Int? = nil, minLevel: Int? = nil, muteReason: String? = nil, noRepeats: Bool? = nil, hold: Bool? = nil, children: [String]? = nil, filling: Bool? = nil, mentionAll: String? = nil, parent: String? = nil, quiet: Bool? = nil) {
             self.changed = changed
             self.created = created
             self.createdAt = createdAt
@@ -4077,14 +4180,17 @@ extension API {
             self.banned = banned
             self.beforeSend = beforeSend
             self.blocks = blocks
+            self.children = children
             self.cleanedNames = cleanedNames
             self.droppedPictures = droppedPictures
+            self.filling = filling
             self.hidden = hidden
             self.history = history
             self.hold = hold
             self.managed = managed
             self.markedUnread = markedUnread
             self.maxLength = maxLength
+            self.mentionAll = mentionAll
             self.mentions = mentions
             self.minLevel = minLevel
             self.muteReason = muteReason
@@ -4096,9 +4202,11 @@ extension API {
             self.notifyDefault = notifyDefault
             self.notifyOwn = notifyOwn
             self.notifyUntil = notifyUntil
+            self.parent = parent
             self.peer = peer
             self.pending = pending
             self.pinnedAt = pinnedAt
+            self.quiet = quiet
             self.role = role
             self.visibleFrom = visibleFrom
         }
@@ -4128,14 +4236,17 @@ extension API {
             self.banned = try fields.list("banned", [String].self)
             self.beforeSend = try fields.value("before_send", String.self)
             self.blocks = try fields.list("blocks", [MemberBlock].self)
+            self.children = try fields.list("children", [String].self)
             self.cleanedNames = try fields.list("cleaned_names", [String].self)
             self.droppedPictures = try fields.list("dropped_pictures", [String].self)
+            self.filling = try fields.value("filling", Bool.self)
             self.hidden = try fields.value("hidden", Bool.self)
             self.history = try fields.value("history", String.self)
             self.hold = try fields.value("hold", Bool.self)
             self.managed = try fields.value("managed", Bool.self)
             self.markedUnread = try fields.value("marked_unread", Bool.self)
             self.maxLength = try fields.value("max_length", Int.self)
+            self.mentionAll = try fields.value("mention_all", String.self)
             self.mentions = try fields.value("mentions", Int.self)
             self.minLevel = try fields.value("min_level", Int.self)
             self.muteReason = try fields.value("mute_reason", String.self)
@@ -4147,15 +4258,17 @@ extension API {
             self.notifyDefault = try fields.value("notify_default", String.self)
             self.notifyOwn = try fields.value("notify_own", String.self)
             self.notifyUntil = try fields.value("notify_until", Int.self)
+            self.parent = try fields.value("parent", String.self)
             self.peer = try fields.value("peer", Peer.self)
             self.pending = try fields.value("pending", Bool.self)
             self.pinnedAt = try fields.value("pinned_at", Int.self)
+            self.quiet = try fields.value("quiet", Bool.self)
             self.role = try fields.value("role", String.self)
             self.visibleFrom = try fields.value("visible_from", Int.self)
         }
 
         public func encode(to encoder: any Encoder) throws {
-            try (["changed": changed, "created": created, "created_at": createdAt, "first": first, "frozen": frozen, "guest": guest, "head": head, "kind": kind, "live_interval_ms": liveIntervalMs, "members": members, "n": n, "name": name, "pinned": pinned, "room": room, "slow_mode": slowMode, "state": state, "state_interval_ms": stateIntervalMs, "announcement": announcement, "archived": archived, "attributes": attributes, "banned": banned, "before_send": beforeSend, "blocks": blocks, "cleaned_names": cleanedNames, "dropped_pictures": droppedPictures, "hidden": hidden, "history": history, "hold": hold, "managed": managed, "marked_unread": markedUnread, "max_length": maxLength, "mentions": mentions, "min_level": minLevel, "mute_reason": muteReason, "muted": muted, "muted_until": mutedUntil, "no_files": noFiles, "no_repeats": noRepeats, "notify": notify, "notify_default": notifyDefault, "notify_own": notifyOwn, "notify_until": notifyUntil, "peer": peer, "pending": pending, "pinned_at": pinnedAt, "role": role, "visible_from": visibleFrom] as Fields).encode(to: encoder)
+            try (["changed": changed, "created": created, "created_at": createdAt, "first": first, "frozen": frozen, "guest": guest, "head": head, "kind": kind, "live_interval_ms": liveIntervalMs, "members": members, "n": n, "name": name, "pinned": pinned, "room": room, "slow_mode": slowMode, "state": state, "state_interval_ms": stateIntervalMs, "announcement": announcement, "archived": archived, "attributes": attributes, "banned": banned, "before_send": beforeSend, "blocks": blocks, "children": children, "cleaned_names": cleanedNames, "dropped_pictures": droppedPictures, "filling": filling, "hidden": hidden, "history": history, "hold": hold, "managed": managed, "marked_unread": markedUnread, "max_length": maxLength, "mention_all": mentionAll, "mentions": mentions, "min_level": minLevel, "mute_reason": muteReason, "muted": muted, "muted_until": mutedUntil, "no_files": noFiles, "no_repeats": noRepeats, "notify": notify, "notify_default": notifyDefault, "notify_own": notifyOwn, "notify_until": notifyUntil, "parent": parent, "peer": peer, "pending": pending, "pinned_at": pinnedAt, "quiet": quiet, "role": role, "visible_from": visibleFrom] as Fields).encode(to: encoder)
         }
     }
 

@@ -128,6 +128,10 @@ object Calls {
     fun members(room: String, after: String? = null, limit: Long? = null, q: String? = null): Call<MembersPage> =
         Call("members", jsonOf("room" to room, "after" to after, "limit" to limit, "q" to q), serializer())
 
+    /** Attach data to a message without editing it, as an admin */
+    fun messageAnnotate(annotations: Map<String, JsonElement>, room: String, seq: Long, ifVer: Long? = null): Call<Annotated> =
+        Call("message.annotate", jsonOf("annotations" to annotations, "room" to room, "seq" to seq, "if_ver" to ifVer), serializer())
+
     /** Send an announcement to a room */
     fun modAnnounce(room: String, data: JsonElement? = null, text: String? = null): Call<Acted> =
         Call("mod.announce", jsonOf("room" to room, "data" to data, "text" to text), serializer())
@@ -156,9 +160,9 @@ object Calls {
     fun modFreeze(room: String, reason: String? = null): Call<Acted> =
         Call("mod.freeze", jsonOf("room" to room, "reason" to reason), serializer())
 
-    /** Remove a member, or withdraw an invitation */
-    fun modKick(room: String, user: String, reason: String? = null): Call<Acted> =
-        Call("mod.kick", jsonOf("room" to room, "user" to user, "reason" to reason), serializer())
+    /** Remove members, or withdraw invitations */
+    fun modKick(room: String, user: String? = null, reason: String? = null, users: List<String>? = null): Call<Acted> =
+        Call("mod.kick", jsonOf("room" to room, "user" to user, "reason" to reason, "users" to users), serializer())
 
     /** Set the lowest user level that may write */
     fun modMinLevel(level: Long, room: String, reason: String? = null): Call<Acted> =
@@ -312,9 +316,9 @@ object Calls {
     fun roomInvitations(room: String, after: String? = null, limit: Long? = null): Call<RoomUsersPage> =
         Call("room.invitations", jsonOf("room" to room, "after" to after, "limit" to limit), serializer())
 
-    /** Make a user a member, or invite them if they must accept */
-    fun roomInvite(room: String, user: String, reason: String? = null): Call<Acted> =
-        Call("room.invite", jsonOf("room" to room, "user" to user, "reason" to reason), serializer())
+    /** Make users members, or invite them if they must accept */
+    fun roomInvite(room: String, user: String? = null, reason: String? = null, users: List<String>? = null): Call<Acted> =
+        Call("room.invite", jsonOf("room" to room, "user" to user, "reason" to reason, "users" to users), serializer())
 
     /** Join a public room, or accept an invitation */
     fun roomJoin(room: String): Call<Membership> =
@@ -326,8 +330,8 @@ object Calls {
 
     /** Create a managed room or bring it to this state, as an admin or a service */
     @kotlin.internal.LowPriorityInOverloadResolution
-    fun roomPut(room: String, attributes: Map<String, JsonElement>? = null, frozen: Boolean? = null, guest: String? = null, history: String? = null, kind: String? = null, maxLength: Long? = null, members: List<ManagedMember>? = null, name: String? = null, noFiles: Boolean? = null, slowMode: Long? = null, minLevel: Long? = null, noRepeats: Boolean? = null): Call<ManagedRoom> =
-        Call("room.put", jsonOf("room" to room, "attributes" to attributes, "frozen" to frozen, "guest" to guest, "history" to history, "kind" to kind, "max_length" to maxLength, "members" to members, "name" to name, "no_files" to noFiles, "slow_mode" to slowMode, "min_level" to minLevel, "no_repeats" to noRepeats), serializer())
+    fun roomPut(room: String, attributes: Map<String, JsonElement>? = null, frozen: Boolean? = null, guest: String? = null, history: String? = null, kind: String? = null, maxLength: Long? = null, members: List<ManagedMember>? = null, name: String? = null, noFiles: Boolean? = null, slowMode: Long? = null, minLevel: Long? = null, noRepeats: Boolean? = null, mentionAll: String? = null, parent: String? = null, quiet: Boolean? = null): Call<ManagedRoom> =
+        Call("room.put", jsonOf("room" to room, "attributes" to attributes, "frozen" to frozen, "guest" to guest, "history" to history, "kind" to kind, "max_length" to maxLength, "members" to members, "name" to name, "no_files" to noFiles, "slow_mode" to slowMode, "min_level" to minLevel, "no_repeats" to noRepeats, "mention_all" to mentionAll, "parent" to parent, "quiet" to quiet), serializer())
 
     /** Create a managed room or bring it to this state, as an admin or a service */
     fun roomPut(room: String, attributes: Map<String, JsonElement>? = null, members: List<ManagedMember>? = null, name: String? = null): Call<ManagedRoom> =
@@ -343,8 +347,8 @@ object Calls {
 
     /** Change the settings of a room, as an owner */
     @kotlin.internal.LowPriorityInOverloadResolution
-    fun roomSet(room: String, attributes: Map<String, JsonElement>? = null, beforeSend: String? = null, guest: String? = null, history: String? = null, kind: String? = null, liveIntervalMs: Long? = null, maxLength: Long? = null, name: String? = null, noFiles: Boolean? = null, notify: String? = null, state: String? = null, stateIntervalMs: Long? = null): Call<RoomInfo> =
-        Call("room.set", jsonOf("room" to room, "attributes" to attributes, "before_send" to beforeSend, "guest" to guest, "history" to history, "kind" to kind, "live_interval_ms" to liveIntervalMs, "max_length" to maxLength, "name" to name, "no_files" to noFiles, "notify" to notify, "state" to state, "state_interval_ms" to stateIntervalMs), serializer())
+    fun roomSet(room: String, attributes: Map<String, JsonElement>? = null, beforeSend: String? = null, guest: String? = null, history: String? = null, kind: String? = null, liveIntervalMs: Long? = null, maxLength: Long? = null, name: String? = null, noFiles: Boolean? = null, notify: String? = null, state: String? = null, stateIntervalMs: Long? = null, mentionAll: String? = null): Call<RoomInfo> =
+        Call("room.set", jsonOf("room" to room, "attributes" to attributes, "before_send" to beforeSend, "guest" to guest, "history" to history, "kind" to kind, "live_interval_ms" to liveIntervalMs, "max_length" to maxLength, "name" to name, "no_files" to noFiles, "notify" to notify, "state" to state, "state_interval_ms" to stateIntervalMs, "mention_all" to mentionAll), serializer())
 
     /** Change the settings of a room, as an owner */
     fun roomSet(room: String, attributes: Map<String, JsonElement>? = null, beforeSend: String? = null, guest: String? = null, history: String? = null, kind: String? = null, liveIntervalMs: Long? = null, name: String? = null, notify: String? = null, state: String? = null, stateIntervalMs: Long? = null): Call<RoomInfo> =
@@ -355,8 +359,8 @@ object Calls {
         Call("rooms.list", jsonOf("after" to after, "all" to all, "limit" to limit, "public" to public, "q" to q, "sort" to sort), serializer())
 
     /** Search messages, newest first */
-    fun search(cursor: String? = null, desk: Boolean? = null, from: String? = null, fromTs: Long? = null, limit: Long? = null, q: String? = null, room: String? = null, untilTs: Long? = null): Call<Found> =
-        Call("search", jsonOf("cursor" to cursor, "desk" to desk, "from" to from, "from_ts" to fromTs, "limit" to limit, "q" to q, "room" to room, "until_ts" to untilTs), serializer())
+    fun search(cursor: String? = null, desk: Boolean? = null, from: String? = null, fromTs: Long? = null, limit: Long? = null, q: String? = null, room: String? = null, untilTs: Long? = null, children: Boolean? = null): Call<Found> =
+        Call("search", jsonOf("cursor" to cursor, "desk" to desk, "from" to from, "from_ts" to fromTs, "limit" to limit, "q" to q, "room" to room, "until_ts" to untilTs, "children" to children), serializer())
 
     /** Change the settings of a connection */
     fun sessionSet(backlog: Long? = null, focus: List<String>? = null): Call<SessionSetResult> =
@@ -1078,6 +1082,10 @@ data class ListedRoom(
     @SerialName("no_files") val noFiles: Boolean? = null,
     /** the room is on hold, so messages cannot be edited or deleted */
     val hold: Boolean? = null,
+    /** who may mention all~; absent = all members */
+    @SerialName("mention_all") val mentionAll: String? = null,
+    /** the room whose members, roles, mutes and bans this one has */
+    val parent: String? = null,
 )
 
 @Serializable
@@ -1321,6 +1329,28 @@ data class MembersPage(
 )
 
 @Serializable
+data class Annotated(
+    /** the message had other annotations before */
+    val changed: Boolean = false,
+    /** id of the room */
+    val room: String = "",
+    /** seq of the message */
+    val seq: Long = 0,
+    /** seq of the message's newest edit, or else its own */
+    val ver: Long = 0,
+)
+
+@Serializable
+data class RefusedUser(
+    /** the error code that a call for this user alone would get */
+    val code: String = "",
+    /** the cause, for people */
+    val detail: String = "",
+    /** name of the user */
+    val user: String = "",
+)
+
+@Serializable
 data class Acted(
     /** false if there was nothing to change */
     val changed: Boolean = false,
@@ -1332,6 +1362,10 @@ data class Acted(
     val pending: Boolean? = null,
     /** time in ms since the epoch */
     val ts: Long? = null,
+    /** children whose messages delete_messages has left, because of a hold */
+    val held: List<String>? = null,
+    /** with users: those for whom the call has no effect */
+    val refused: List<RefusedUser>? = null,
 )
 
 @Serializable
@@ -1801,6 +1835,14 @@ data class RoomInfo(
     @SerialName("no_repeats") val noRepeats: Boolean? = null,
     /** the room is on hold, so messages cannot be edited or deleted */
     val hold: Boolean? = null,
+    /** the rooms that have this one as their parent, oldest first */
+    val children: List<String>? = null,
+    /** who may mention all~; absent = all members */
+    @SerialName("mention_all") val mentionAll: String? = null,
+    /** the room whose members, roles, mutes and bans this one has */
+    val parent: String? = null,
+    /** a change of members appends no entry, and notifies nobody */
+    val quiet: Boolean? = null,
 )
 
 @Serializable
@@ -1947,6 +1989,16 @@ data class ManagedRoom(
     @SerialName("no_repeats") val noRepeats: Boolean? = null,
     /** the room is on hold, so messages cannot be edited or deleted */
     val hold: Boolean? = null,
+    /** the rooms that have this one as their parent, oldest first */
+    val children: List<String>? = null,
+    /** some members of the parent are still being added */
+    val filling: Boolean? = null,
+    /** who may mention all~; absent = all members */
+    @SerialName("mention_all") val mentionAll: String? = null,
+    /** the room whose members, roles, mutes and bans this one has */
+    val parent: String? = null,
+    /** a change of members appends no entry, and notifies nobody */
+    val quiet: Boolean? = null,
 )
 
 @Serializable
