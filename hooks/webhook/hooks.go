@@ -139,6 +139,18 @@ func (h *Hooks) wants(typ string) bool {
 	return false
 }
 
+// isBusy reports whether a quarter of the queue is taken, for a webhook that wants events of this type.
+func (h *Hooks) isBusy(typ string) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, n := range h.notifiers {
+		if Match(n.hook.Filter.Events, typ) && n.isBusy() {
+			return true
+		}
+	}
+	return false
+}
+
 // GetsTokens reports whether a webhook gets message.offline for a room, which has tokens of other providers.
 func (h *Hooks) GetsTokens(k storage.RoomKey) bool {
 	h.mu.Lock()

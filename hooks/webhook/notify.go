@@ -74,6 +74,12 @@ func (n *notifier) add(user string, e *Event, data func() []byte) {
 	}
 }
 
+func (n *notifier) isBusy() bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.waiting >= notifyQueue/4
+}
+
 // run sends queued events until ctx ends.
 func (n *notifier) run(ctx context.Context) {
 	var all sync.WaitGroup

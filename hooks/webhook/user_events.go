@@ -32,6 +32,8 @@ const (
 	maxChecks   = 100_000         // messages of a namespace that wait for a check; further ones get none
 	checkTick   = 500 * time.Millisecond
 	syncPage    = 500 // users
+
+	pagesPerTick = 20 // of smallRoom members, for a mention of the whole room
 )
 
 // UserEventsConfig configures NewUserEvents. All fields are required.
@@ -74,6 +76,8 @@ type offlineCheck struct {
 	seq  uint64
 	last bool // second check, of the users in left, who were online in the first one
 	left []string
+
+	after string // of a mention of the whole room: the last member who was checked
 
 	hasEnded bool // the message is a stream, and this check follows its end
 }
@@ -245,10 +249,42 @@ func (p *UserEvents) check(a *offlineCheck, now time.Time) {
 	if e == nil || e.OpensStream() && !a.hasEnded {
 		return
 	}
-	users := a.left
-	if !a.last {
-		users = p.recipients(a.room, e)
+	r, _ := p.cfg.Store.Room(a.room) // A broken store is logged elsewhere.
+	switch {
+	case a.last:
+		p.checkUsers(a, e, a.left, now)
+	case r != nil && r.MentionsAll(e.Seq) && r.Members > smallRoom:
+		p.checkEverybody(a, e, now)
+	default:
+		p.checkUsers(a, e, p.recipients(a.room, e), now)
 	}
+}
+
+// checkEverybody checks the members of a large room in pages. It pauses while events wait, because a full queue would
+// drop those of other rooms too.
+func (p *UserEvents) checkEverybody(a *offlineCheck, e *storage.Entry, now time.Time) {
+	for range pagesPerTick {
+		if p.cfg.Hooks.isBusy(TypeMessageOffline) {
+			break
+		}
+		page, _ := p.cfg.Store.Members(a.room, a.after, smallRoom)
+		var users []string
+		for _, m := range page {
+			a.after = m.User
+			if m.User != e.User {
+				users = append(users, m.User)
+			}
+		}
+		p.checkUsers(a, e, users, now)
+		if len(page) < smallRoom {
+			return
+		}
+	}
+	a.at = now.Add(checkTick / 2)
+	p.schedule(*a)
+}
+
+func (p *UserEvents) checkUsers(a *offlineCheck, e *storage.Entry, users []string, now time.Time) {
 	var online []string
 	for _, u := range users {
 		switch {
@@ -269,10 +305,6 @@ func (p *UserEvents) recipients(k storage.RoomKey, e *storage.Entry) (out []stri
 	r, err := p.cfg.Store.Room(k)
 	if err != nil || r == nil {
 		return nil
-	}
-	if r.MentionsAll(e.Seq) {
-		out, _ = p.cfg.Store.UsersInRoom(k) // awaits leaves out those who are no members
-		return slices.DeleteFunc(out, func(user string) bool { return user == e.User })
 	}
 	if r.Members > smallRoom {
 		mentions, err := p.cfg.Store.CurrentMentions(k, e)
