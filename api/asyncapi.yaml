@@ -225,6 +225,7 @@ components:
   schemas:
     number: {type: integer, format: int64, minimum: 0, exclusiveMaximum: 9007199254740992}
     user: {type: string, pattern: '^(guest~|svc~)?[A-Za-z0-9._:@|=-]{1,60}$|^deleted~$'}
+    mention: {oneOf: [{$ref: "#/components/schemas/user"}, {type: string, const: "all~"}]}
     room: {type: string, pattern: '^[A-Za-z0-9._:@|=~-]{1,128}$'}
     cid: {type: string, minLength: 1, maxLength: 64}
     role: {type: string, enum: [owner, operator, member, guest, admin, service]}
@@ -259,6 +260,8 @@ components:
             max_length: {$ref: "#/components/schemas/number"}
             no_files: {type: boolean}
             hold: {type: boolean}
+            parent: {$ref: "#/components/schemas/room"}
+            mention_all: {type: string, const: operators}
             mentions: {$ref: "#/components/schemas/number"}
             muted: {type: boolean}
             muted_until: {$ref: "#/components/schemas/number"}
@@ -387,7 +390,7 @@ components:
             target: {$ref: "#/components/schemas/number"}
             reply_to: {$ref: "#/components/schemas/number"}
             thread: {$ref: "#/components/schemas/number"}
-            mentions: {type: array, maxItems: 50, items: {$ref: "#/components/schemas/user"}}
+            mentions: {type: array, maxItems: 50, items: {$ref: "#/components/schemas/mention"}}
             ttl: {$ref: "#/components/schemas/number"}
             collapse_key: {type: string}
             silent: {description: "needs a cid", type: boolean}
@@ -434,7 +437,7 @@ components:
         target: {description: "seq of the message that this entry changes", $ref: "#/components/schemas/number"}
         reply_to: {description: "seq of the message to which this one replies", $ref: "#/components/schemas/number"}
         thread: {description: "seq of the message that began the thread", $ref: "#/components/schemas/number"}
-        mentions: {description: "users that the message names", type: array, maxItems: 50, items: {$ref: "#/components/schemas/user"}}
+        mentions: {description: "users that the message names; all~ is the whole room", type: array, maxItems: 50, items: {$ref: "#/components/schemas/mention"}}
         ttl: {description: "seconds after which the message expires", $ref: "#/components/schemas/number"}
         collapse_key: {description: "of one writer's messages with the same key, only the newest counts", type: string}
         if_ver: {description: "as the writer sent it; it has no effect on a message", $ref: "#/components/schemas/number"}
@@ -474,6 +477,7 @@ components:
             ts: {description: "when it was edited, in ms since the epoch", $ref: "#/components/schemas/number"}
         reactions: {description: "how many users chose each emoji; only in pages and searches", type: object, additionalProperties: {$ref: "#/components/schemas/number"}}
         mine: {description: "emoji that you chose; only in pages and searches", type: array, items: {type: string}}
+        annotations: {description: "what your backend has attached; only in pages and searches", type: object}
         replies: {description: "number of replies; only in pages and searches", $ref: "#/components/schemas/number"}
         answers:
           description: "the replies in the thread of this message; only in the views chat and timeline, and in the list of threads"
@@ -508,7 +512,7 @@ components:
         target: {$ref: "#/components/schemas/number"}
         reply_to: {$ref: "#/components/schemas/number"}
         thread: {$ref: "#/components/schemas/number"}
-        mentions: {type: array, maxItems: 50, items: {$ref: "#/components/schemas/user"}}
+        mentions: {type: array, maxItems: 50, items: {$ref: "#/components/schemas/mention"}}
         ttl: {$ref: "#/components/schemas/number"}
         collapse_key: {type: string}
         if_ver: {$ref: "#/components/schemas/number"}
@@ -577,6 +581,8 @@ components:
         max_length: {$ref: "#/components/schemas/number"}
         no_files: {type: boolean}
         hold: {type: boolean}
+        parent: {$ref: "#/components/schemas/room"}
+        mention_all: {type: string, const: operators}
         min_level: {$ref: "#/components/schemas/number"}
         no_repeats: {type: boolean}
         cleared:
@@ -624,6 +630,14 @@ components:
       properties:
         cheer: {type: object, additionalProperties: {$ref: "#/components/schemas/number"}}
         reactions: {type: object, additionalProperties: {type: object, additionalProperties: {$ref: "#/components/schemas/number"}}}
+        annotations:
+          description: "By the seq of their message. ver is the seq of its newest edit, or else its own. Without value they were removed."
+          type: object
+          additionalProperties:
+            type: object
+            required: [ver]
+            additionalProperties: false
+            properties: {ver: {$ref: "#/components/schemas/number"}, value: {type: object}}
     callID:
       description: "Chosen by the client. The answer has the same id."
       oneOf: [{type: string, maxLength: 126}, {type: number}]

@@ -122,13 +122,16 @@ func envelopeSchema() *huma.Schema {
 	return &huma.Schema{
 		Type: huma.TypeObject,
 		Properties: map[string]*huma.Schema{
-			"data":         {Description: "the content: any JSON; messages of type text have an object with text. Required, unless a message to a room has files"},
-			"type":         {Type: huma.TypeString, Description: "message type; text when not given"},
-			"cid":          {Type: huma.TypeString, Description: "your id of the message, 1-64 characters; a message that is sent again with it is stored once"},
-			"target":       seq("seq of the message that an edit, a deletion or a reaction changes"),
-			"reply_to":     seq("seq of the message to which this one replies"),
-			"thread":       seq("seq of the message that began the thread"),
-			"mentions":     {Type: huma.TypeArray, Items: &huma.Schema{Type: huma.TypeString}, Description: "up to 50 users that the message names; an edit replaces them if it has this key"},
+			"data":     {Description: "the content: any JSON; messages of type text have an object with text. Required, unless a message to a room has files"},
+			"type":     {Type: huma.TypeString, Description: "message type; text when not given"},
+			"cid":      {Type: huma.TypeString, Description: "your id of the message, 1-64 characters; a message that is sent again with it is stored once"},
+			"target":   seq("seq of the message that an edit, a deletion or a reaction changes"),
+			"reply_to": seq("seq of the message to which this one replies"),
+			"thread":   seq("seq of the message that began the thread"),
+			"mentions": {
+				Type: huma.TypeArray, Items: &huma.Schema{Type: huma.TypeString},
+				Description: "up to 50 users, or all~ for everybody; an edit replaces them if it has this key",
+			},
 			"ttl":          seq("seconds after which the message expires"),
 			"collapse_key": {Type: huma.TypeString, Description: "of your messages with the same key, only the newest counts"},
 			"silent":       {Type: huma.TypeBoolean, Description: "the message is not unread, and has no preview and no push"},
