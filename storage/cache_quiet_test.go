@@ -82,7 +82,7 @@ func TestPackedMemberKeepsEveryField(t *testing.T) {
 		user: "ann", knowsMember: true, knowsMark: true, hasMark: true,
 		member: command.Member{
 			Role: command.RoleOwner, Since: 1, At: 2, Muted: 3, Banned: command.Forever, Cleared: 5, IsManaged: true,
-			MuteSeq: 10, Consent: command.ConsentPending,
+			MuteSeq: 10, Consent: command.ConsentPending, IsQuiet: true, IsHidden: true,
 		},
 		mark: Mark{Read: 6, N: 7, Delivered: 8, stamp: 9},
 	}

@@ -62,7 +62,9 @@ func drawCommand(t *rapid.T) command.Command {
 		}
 		return a
 	}
-	switch rapid.IntRange(0, 72).Draw(t, "command") {
+	switch rapid.IntRange(0, 76).Draw(t, "command") {
+	case 73, 74, 75, 76:
+		return drawOfCommunity(t, r, user)
 	case 72:
 		return &command.PutNamespace{
 			NS: "chat", Rules: command.SetRules{EditWindow: new(int64(small("window", 2)))},

@@ -24,6 +24,11 @@ func (l *testLog) records(r RoomKey) map[string][]byte {
 		switch k[0] {
 		case prefixEntry:
 			kept[k] = v
+		case prefixFold:
+			var f Fold
+			if decodeRecord(v, &f) == nil && f.Annotations != nil {
+				kept[k] = f.Annotations
+			}
 		case prefixState:
 			if value := noError(decodeState(v)); value.set() {
 				kept[k] = v

@@ -21,7 +21,7 @@ const losesNothing = `
 	PlainForgetLoss ReadThread SetRules Decline Report ResolveReport DropReports RemoveMembers EndRestrictions Migrate
 	DecideGuests ImportHistory EndStream AddKeyPackages ClaimKeyPackage DeclareRetention SetRetention EndRetentionWait
 	PutNamespace CountUsage Hold NoteBackup PublishDeletions SSOLogin SSORefresh SSOEnd SSOFailure Skip AllowSkipped
-	CorrectTime RaiseLevel Compare AbandonFile
+	CorrectTime RaiseLevel Compare AbandonFile ChangeMembers FillChild
 	RepairImports` // It only finishes erasures from before cluster level 8, and so from before any hold.
 
 // Each attempt loses something without a hold, and nothing with one. Its row says whether edit_window stops it, and as
@@ -64,6 +64,7 @@ func TestEveryLossIsChecked(t *testing.T) {
 		try(onlyByHold, "", &command.SetState{Room: r, From: from("ann"), Key: "k", Data: []byte("2")}),
 		try(onlyByHold, "", &command.RoomSet{Room: r, By: byAdmin, Attributes: picture}),
 		try(onlyByHold, "", &command.RoomPut{Room: r, By: byAdmin, Attributes: picture}),
+		try(onlyByHold, "", &command.Annotate{Room: r, By: byAdmin, Seq: 1}),
 		try(onlyByHold, "", &command.SetAvatar{Room: r, By: byAdmin}),
 		try(onlyByHold, "room", &command.RoomDelete{Room: r, By: byAdmin}),
 		try(onlyByHold, "", &command.Trim{Room: r, Upto: 1, MaxCount: 1}),
@@ -95,7 +96,7 @@ func TestEveryLossIsChecked(t *testing.T) {
 		for _, c := range []command.Command{
 			upload(r, "ann", "a"), upload(r, "ann", "b"), upload(r, "ann", "c"), ofRoom,
 			withFiles(say("r", "ann", "kept"), "a"), withTTL, collapse(withFiles(say("r", "ann", "older"), "c")),
-			say("r", "bob", "rude"),
+			say("r", "bob", "rude"), annotation(r, 1, `{"a":1}`),
 			&command.Moderate{Room: r, By: byAdmin, Act: command.ActMute, User: "bob", DeleteSeconds: 60},
 			&command.SetState{Room: r, From: from("ann"), Key: "k", Data: []byte("1")},
 			&command.SetAvatar{Room: r, By: byAdmin, ID: fileID("d"), Address: "/d"},

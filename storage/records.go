@@ -202,7 +202,8 @@ func roomRecords() []recordKind {
 		{ // - ns 00 room 00: progress of copying the users of a parent to its new child (children.go)
 			prefix: string(prefixFilling), owner: ofRoom, cbor: []any{filling{}}, check: isRecord[filling],
 			deleteRoom: duty{run: (*tx).disown}, exportRoom: isDelivery,
-			deleteUser: duty{by: "fillPage"}, exportUser: isDelivery, endMessage: noMessage,
+			deleteUser: duty{reason: "it names the last copied user only until the next page"},
+			exportUser: isDelivery, endMessage: noMessage,
 		},
 		{ // ! ns 00 room 00 seq: progress of deleting the messages that an action covers (moderate_delete.go)
 			prefix: string(prefixBulkDeletion), owner: ofRoom, cbor: []any{bulkDeletion{}}, isNumbered: true,

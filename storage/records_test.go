@@ -168,6 +168,14 @@ func sampleAt(t *testing.T, fs vfs.FS, level int) *testLog {
 		}
 		l.carry()
 	}
+	if level >= 9 {
+		l.done(annotation(r, sampleSeq, `{"a":"`+sampleText+`"}`))
+		l.done(mentioning(say("loft", "bob", "all"), command.Everybody))
+		l.community("guild", MaxPageUsers-1)
+		l.done(inGuild(command.ActInvite, SampleUser))
+		l.done(childOf("guild", SampleRoom+"5"))
+		l.carry()
+	}
 	l.done(&command.RoomCreate{Room: room("cellar"), By: user, Kind: command.Private})
 	return l
 }
@@ -265,7 +273,7 @@ func checkDeleted(t *testing.T, l *testLog, s subject) {
 func TestRoomIsDeletedAsTheTableSays(t *testing.T) {
 	l := sample(t, vfs.NewMem())
 	l.done(holding(room(SampleRoom+"4"), false))
-	for _, name := range []string{SampleRoom, SampleRoom + "2", SampleRoom + "4"} {
+	for _, name := range []string{SampleRoom, SampleRoom + "2", SampleRoom + "4", SampleRoom + "5"} {
 		l.done(&command.RoomDelete{Room: room(name), By: command.Actor{User: "root", Admin: true}})
 	}
 	l.emptyRoom(room(SampleRoom + "3"))

@@ -20,8 +20,9 @@ import (
 // rulesOfLevels names each function whose effect depends on the level, and the test that covers both levels. The old
 // rule must remain, because entries of the older level are applied with it.
 var rulesOfLevels = map[string]string{
-	"setUser":      "TestDisabledUsersTakeNoPlaceFromLevel9",
-	"checkNewUser": "TestDisabledUsersTakeNoPlaceFromLevel9",
+	"namesEverybody": "TestRoomIsMentionedFromLevel9",
+	"setUser":        "TestDisabledUsersTakeNoPlaceFromLevel9",
+	"checkNewUser":   "TestDisabledUsersTakeNoPlaceFromLevel9",
 
 	"checkGuestAccess": "TestGuestsReachOnlyPublicRooms",
 	"checkWriter":      "TestRolesAreForMembers",
@@ -109,12 +110,12 @@ var rulesOfLevels = map[string]string{
 	"importSettings": "TestPublicManagedRoomIsImportedFromLevel6",
 	"besideJoining":  "TestMarkStopsBeforeTheJoiningFromLevel6",
 
-	"moderate":          "TestRaidsAreStoppedFromLevel7",
-	"restrictionEnd":    "TestModeratorKeepsALongerRestrictionFromLevel7",
-	"mute":              "TestModeratorKeepsALongerRestrictionFromLevel7",
-	"removeReactionOf":  "TestOtherKeysOfAReactionAreIgnoredFromLevel7",
-	"isViewer":          "TestViewersHaveMoreRulesFromLevel7",
-	"beginBulkDeletion": "TestViewersHaveMoreRulesFromLevel7",
+	"moderate":           "TestRaidsAreStoppedFromLevel7",
+	"restrictionEnd":     "TestModeratorKeepsALongerRestrictionFromLevel7",
+	"mute":               "TestModeratorKeepsALongerRestrictionFromLevel7",
+	"removeReactionOf":   "TestOtherKeysOfAReactionAreIgnoredFromLevel7",
+	"isViewer":           "TestViewersHaveMoreRulesFromLevel7",
+	"beginBulkDeletions": "TestViewersHaveMoreRulesFromLevel7",
 
 	"stubIfUnparsable":    "TestUnparsableContentIsErasedFromLevel8",
 	"removeNameFromState": "TestUnparsableContentIsErasedFromLevel8",

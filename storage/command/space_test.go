@@ -23,6 +23,8 @@ func TestFullDiskAcceptsDeletions(t *testing.T) {
 		{&RoomPut{}, &Moderate{Act: ActKick}},
 		{&ImportHistory{}, &RoomDelete{}},
 		{&Join{}, &Leave{}},
+		{&ChangeMembers{Act: ActInvite}, &ChangeMembers{Act: ActKick}},
+		{&Annotate{Data: []byte("{}")}, &Annotate{}},
 		{&AddFile{}, &DropFiles{}},
 		{&SeeUsers{}, &DeleteUser{}},
 		{&Migrate{}, &ForgetUser{}},

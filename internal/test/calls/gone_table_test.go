@@ -55,6 +55,7 @@ var writes = []write{
 	{"message.post", user, params{"room": direct, "data": params{"text": "MARKoriginal"}}},
 	{"message.post", user, params{"room": direct, "type": "edit", "target": 1, "data": params{"text": "MARKedit"}}},
 	{"message.post", user, params{"room": direct, "type": "edit", "target": 1, "data": params{"text": "MARKsecondedit"}}},
+	{"message.annotate", "admin", params{"room": direct, "seq": 1, "annotations": params{"link": "MARKannotation"}}},
 	{"publish", user, params{"topic": "chat/rooms/r/send", "payload": "MARKpublish", "clientid": "MARKclient"}},
 	{"publish", user, params{"topic": "plain/http", "payload": "MARKhttp", "qos": 1, "retain": true}},
 	{"state.set", user, params{"room": "r", "key": "k", "data": "MARKstate"}},

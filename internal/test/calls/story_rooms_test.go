@@ -215,6 +215,19 @@ func (s *story) goLive() {
 	s.call("admin", "room.delete", `{"room":"live"}`)
 }
 
+func (s *story) runCommunity() {
+	s.call("admin", "room.put", `{"room":"guild","name":"The Guild","quiet":true}`)
+	s.call("admin", "room.put", `{"room":"guild-raids","name":"Raids","parent":"guild"}`)
+	s.call("admin", "room.invite", `{"room":"guild","users":["cat","dan","no one"]}`)
+	plan := s.post("dan", "guild-raids", `"data":{"text":"@all https://guild.example/friday"},"mentions":["all~"]`)
+	s.call("admin", "message.annotate", `{"room":"guild-raids","seq":%d,"if_ver":%[1]d,
+		"annotations":{"link":{"url":"https://guild.example/friday","title":"The raid on Friday"}}}`, plan)
+	s.wait(time.Second)
+	s.call("cat", "history", `{"room":"guild-raids"}`)
+	s.call("admin", "room.delete", `{"room":"guild-raids"}`)
+	s.call("admin", "room.delete", `{"room":"guild"}`)
+}
+
 func (s *story) importRoom() {
 	const header = `{"madang":"history","version":1,"source":"forum:7","room":{"kind":"private","name":"Old times"}}`
 	s.upload("admin", "room.import", `{"room":"old"}`, linesType, []byte(header+`

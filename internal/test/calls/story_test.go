@@ -58,7 +58,8 @@ func play(t *testing.T, prefersMQTT bool, ids idTable) *story {
 	s.documents = fetchDocuments(t, s.node)
 	for _, chapter := range []func(){
 		s.register, s.openRooms, s.write, s.stream, s.shareFiles, s.shareValues, s.moderate, s.visitCafe,
-		s.goLive, s.stopRaid, s.importRoom, s.invite, s.addContacts, s.useDevices, s.readRooms, s.askSupport,
+		s.goLive, s.stopRaid, s.runCommunity, s.importRoom,
+		s.invite, s.addContacts, s.useDevices, s.readRooms, s.askSupport,
 		s.deleteUsers, s.failWebhook, s.inspectNode, s.restore, s.readHistories, s.endLogins, s.varyIDs,
 		s.limitHistory, s.changeCluster,
 	} {

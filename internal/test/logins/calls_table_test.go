@@ -273,6 +273,12 @@ var table = []one{
 	{rpc: "mod.delete", http: "DELETE /rooms/{room}/messages/{seq}", params: fresh, may: func(r role, h hall) bool {
 		return r.runs(h) || r == owner && r.writes(h)
 	}},
+	{
+		rpc: "message.annotate", http: "PUT /rooms/{room}/messages/{seq}/annotations", may: holds,
+		params: func(s *stage, h hall) map[string]any {
+			return map[string]any{"seq": max(s.first[h], 1), "annotations": map[string]any{"a": 1}}
+		},
+	},
 	{rpc: "mod.role", http: "POST /rooms/{room}/role", params: with("user", string(operator), "role", "operator"), may: crowded(gives)},
 	{rpc: "mod.freeze", http: "POST /rooms/{room}/freeze", may: role.runs, undo: func(s *stage, r role, h hall) {
 		if h != frozen {

@@ -210,7 +210,7 @@ var endsNoRight = strings.Fields(`
 	files.upload files.put files.get files.links user.avatar.set user.avatar.remove room.avatar.set room.avatar.remove
 	report reports.resolve threads.read list.set push.room push.send support.visitor support.unsubscribe password.link password.check
 	mod.unfreeze mod.unmute mod.unban mod.pin mod.announce broadcast.post room.import webhooks.retry
-	retention.set retention.confirm retention.withdraw room.hold room.release
+	retention.set retention.confirm retention.withdraw room.hold room.release message.annotate
 	message.stream keys.upload keys.claim stream.start stream.end stream.stop`)
 
 // TestEveryEnding ends a right on one node of three, and checks on another node what depends on it.
