@@ -217,6 +217,9 @@ func TestCommandsOfPages(t *testing.T) {
 				return
 			}
 			follow(t, file)
+			if isTutorial(file) {
+				t.Run("production", func(t *testing.T) { followInProduction(t, file) })
+			}
 		})
 	}
 }
@@ -366,10 +369,14 @@ func dropOmitted(shown, output []string) (want, got []string) {
 	return want, append(got, output...)
 }
 
-// follow runs the commands and programs of a page on one node.
+// follow runs the commands and programs of a page on the node of make run.
 func follow(t *testing.T, file string) {
 	root, address := node(t)
-	mqtt, web := address("MQTT"), address("HTTP API")
+	followAt(t, root, file, address("MQTT"), address("HTTP API"))
+}
+
+// followAt runs the commands and programs of a page on the node with these addresses.
+func followAt(t *testing.T, root, file, mqtt, web string) {
 	port := mqtt[strings.LastIndexByte(mqtt, ':')+1:]
 	local := strings.NewReplacer("127.0.0.1:8080", web, "-h 127.0.0.1", "-h 127.0.0.1 -p "+port,
 		"madang pub", "madang pub -p "+port, "madang sub", "madang sub -p "+port,
