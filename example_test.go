@@ -93,9 +93,11 @@ func TestBotOfTheManual(t *testing.T) {
 	if strings.Count(source, "\n") > 40 || !strings.Contains(readFile(t, "docs/build/go.md"), "```go\n"+source+"```\n") {
 		t.Error("docs/build/go.md must show the bot as it is, in at most 40 lines")
 	}
-	n := process.Start(t, buildExample(t, "example.com/hooks/bot"), t.TempDir())
+	binary := buildExample(t, "example.com/hooks/bot")
+	n := process.Start(t, binary, t.TempDir(), process.Production(t, binary, process.Users{"ann": "x"})...)
 	defer n.Stop()
-	ann := mqtttest.Dial(t, n.Addresses, mqtttest.Options{User: "ann"})
+	n.CreateLobby()
+	ann := mqtttest.Dial(t, n.Addresses, mqtttest.Options{User: "ann", Password: "x"})
 	ann.Subscribe("chat/rooms/lobby/msg/#")
 	ann.Say("lobby", "!ping")
 	ann.Next()
@@ -110,9 +112,15 @@ func TestHostOnThreeNodes(t *testing.T) {
 	if strings.Count(source, "\n") > 80 || !strings.Contains(page, "```go\n"+source+"```\n") {
 		t.Error("docs/build/hooks.md must show the host as it is, in at most 80 lines")
 	}
-	nodes := process.StartCluster(t, buildExample(t, "example.com/hooks/host"), 3, "--set", "auth.guest=off")
+	binary := buildExample(t, "example.com/hooks/host")
+	users := process.Users{"early": "x", "user0": "x", "user1": "x", "user2": "x", "ann": "x"}
+	nodes := process.StartCluster(t, binary, 3, process.Production(t, binary, users)...)
+	mqtttest.Dial(t, nodes[0].Addresses, mqtttest.Options{User: "early", Password: "x"})
+	sim.Eventually(t, "the host logs that the lobby is missing", func() bool {
+		return strings.Contains(nodes[0].Log()+nodes[1].Log()+nodes[2].Log(), "no greeting in lobby")
+	})
+	nodes[0].CreateLobby()
 	admin := webtest.Login(t, nodes[0].Web, "admin", "x")
-	admin.Must(t, "PATCH /rooms/lobby", map[string]any{"guest": "read"})
 	for i, n := range nodes {
 		guest := mqtttest.Dial(t, n.Addresses, mqtttest.Options{})
 		sim.Eventually(t, "the node admits guests to the lobby", func() bool {
@@ -124,7 +132,8 @@ func TestHostOnThreeNodes(t *testing.T) {
 		}
 
 		name := fmt.Sprint("user", i)
-		user := mqtttest.Dial(t, n.Addresses, mqtttest.Options{Flavour: mqtttest.Flavour{Version: mqtttest.V5}, User: name})
+		o := mqtttest.Options{Flavour: mqtttest.Flavour{Version: mqtttest.V5}, User: name, Password: "x"}
+		user := mqtttest.Dial(t, n.Addresses, o)
 		for !strings.Contains(string(guest.Next().Payload), "Welcome, "+name+"!") {
 			t.Log("the guest gets an earlier message")
 		}
@@ -135,7 +144,7 @@ func TestHostOnThreeNodes(t *testing.T) {
 		}
 		admin.Must(t, "DELETE /rooms/lobby/messages/"+seq, nil)
 	}
-	ann := mqtttest.Dial(t, nodes[2].Addresses, mqtttest.Options{User: "ann"})
+	ann := mqtttest.Dial(t, nodes[2].Addresses, mqtttest.Options{User: "ann", Password: "x"})
 	ann.Subscribe("$last/1/chat/rooms/staff/msg/text")
 	if got := string(ann.Next().Payload); !strings.Contains(got, "Welcome, ann!") {
 		t.Errorf("the private room has %s", got)

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log"
 
 	"github.com/madang-chat/madang"
 )
@@ -29,6 +30,7 @@ func (b *bot) HandleEvent(ctx context.Context, e madang.Event) error {
 	err := b.node.Call(ctx, madang.Caller{Namespace: e.Namespace}, "message.post", answer, nil)
 	var refusal *madang.CallError
 	if errors.As(err, &refusal) && refusal.Status < 429 {
+		log.Printf("no pong in %s: %v", e.Room, err)
 		return nil // a repeat would fail too, and hold up all later events
 	}
 	return err

@@ -4,6 +4,8 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"errors"
+	"log"
 	"slices"
 	"strings"
 
@@ -45,7 +47,13 @@ func (h *host) HandleUserEvent(ctx context.Context, e madang.Event) error {
 		}
 	}
 	greeting := map[string]any{"room": room, "data": "Welcome, " + who.User + "!"}
-	return h.node.Call(ctx, service, "message.post", greeting, nil)
+	err := h.node.Call(ctx, service, "message.post", greeting, nil)
+	var refusal *madang.CallError
+	if errors.As(err, &refusal) && refusal.Status < 429 {
+		log.Printf("no greeting in %s: %v", room, err)
+		return nil // a retry would fail too, and hold up all later events
+	}
+	return err
 }
 
 // CheckDeletion lets only admins delete messages.
