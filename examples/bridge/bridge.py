@@ -2,6 +2,7 @@
 
 import hashlib
 import json
+import os
 import re
 import sys
 import uuid
@@ -21,8 +22,16 @@ def room_of(topic: str) -> str:
     return name if re.fullmatch(r"[\w.:-]{1,128}", name, re.ASCII) else "topic-" + hashlib.sha256(name.encode()).hexdigest()[:16]
 
 
-def on_connect(client: Client, *_: object) -> None:
-    client.subscribe("chat/+", qos=1)
+def on_connect(client: Client, _: object, __: object, reason: ReasonCode, ___: object) -> None:
+    if reason.is_failure:
+        print(f"The node refuses the connection: {reason}", file=sys.stderr)
+    else:
+        client.subscribe("chat/+", qos=1)
+
+
+def on_subscribe(_: Client, __: object, ___: int, reasons: list[ReasonCode], ____: object) -> None:
+    if reasons[0].is_failure:
+        sys.exit(f"The node refuses the subscription to chat/+: {reasons[0]}. Allow it in auth.acl_file.")
 
 
 def on_message(client: Client, _: object, message: MQTTMessage) -> None:
@@ -49,7 +58,8 @@ session.SessionExpiryInterval = 30 * 24 * 3600
 
 # Only MQTT 5 tells a refusal from a success in the acknowledgement.
 bridge = Client(CallbackAPIVersion.VERSION2, client_id="bridge", protocol=MQTTProtocolVersion.MQTTv5, manual_ack=True)
-bridge.username_pw_set("bridge", "secret")
-bridge.on_connect, bridge.on_message, bridge.on_publish = on_connect, on_message, on_publish
+bridge.username_pw_set("bridge", os.getenv("MADANG_PASSWORD", "secret"))
+bridge.on_connect, bridge.on_subscribe = on_connect, on_subscribe
+bridge.on_message, bridge.on_publish = on_message, on_publish
 bridge.connect_async("127.0.0.1", int(sys.argv[1]) if sys.argv[1:] else 1883, clean_start=False, properties=session)
 bridge.loop_forever(retry_first_connection=True)

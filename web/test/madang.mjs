@@ -1,5 +1,5 @@
 // Starts nodes of bin/madang for tests, each with ports and a data directory of its own.
-import { spawn } from 'node:child_process'
+import { execFileSync, spawn } from 'node:child_process'
 import { randomInt } from 'node:crypto'
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
@@ -76,6 +76,42 @@ export async function start({ set = [], env = {}, config, dev = true, clusterPor
   }
   await node.run()
   return node
+}
+
+// What a web page of another origin needs: it loads the library from the node, and connects to it.
+export const forPages = ['listeners.web.pages=true', 'listeners.web.origins=localhost']
+
+// startProduction returns a node without --dev, as an operator would configure it. users maps names to passwords.
+// Only these users and the admin, whose password is x, can log in. With hasLobby, the admin calls createLobby.
+export async function startProduction({ users = {}, hasLobby = false, set = [], ...options } = {}) {
+  const home = await mkdtemp(join(tmpdir(), 'madang-users-'))
+  const file = join(home, 'users')
+  for (const [user, password] of Object.entries({ admin: 'x', ...users })) {
+    execFileSync(binary, ['user', 'add', user, '--file', file], { input: `${password}\n`, stdio: 'pipe' })
+  }
+  const node = await start({ ...options, dev: false, set: [`auth.users_file=${file}`, 'auth.admins=admin', ...set] })
+  const { stop } = node
+  node.stop = () => stop().finally(() => rm(home, { recursive: true, force: true }))
+  try {
+    if (hasLobby) await createLobby(node)
+  } catch (error) {
+    await node.stop()
+    throw error
+  }
+  return node
+}
+
+// createLobby lets the admin create the public room lobby, which guests can read if the node admits them.
+async function createLobby({ url }) {
+  async function call(method, path, body, token) {
+    const headers = { 'Content-Type': 'application/json', ...token && { Authorization: `Bearer ${token}` } }
+    const answer = await fetch(`${url}/api/v1${path}`, { method, headers, body: JSON.stringify(body) })
+    if (!answer.ok) throw new Error(`${method} ${path}: ${await answer.text()}`)
+    return answer.json()
+  }
+  const { token } = await call('POST', '/auth/login', { user: 'admin', password: 'x' })
+  await call('POST', '/rooms', { room: 'lobby', kind: 'public' }, token)
+  await call('PATCH', '/rooms/lobby', { guest: 'read' }, token)
 }
 
 // startCluster returns the running nodes of a new cluster. settingsOf returns more settings for the node with an index.

@@ -4,9 +4,9 @@ import { cp, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { test } from 'node:test'
-import { logIn, request } from '@madang/chat'
 import { launch } from './browser.mjs'
-import { freePort, start } from './madang.mjs'
+import { fillRoom, numbered } from './chats.mjs'
+import { freePort, startProduction } from './madang.mjs'
 import { blocks, run, web } from './package.mjs'
 import { checkAccess } from './people.mjs'
 import { startProgram } from './program.mjs'
@@ -32,7 +32,8 @@ async function serve(t, url) {
 }
 
 test('the messenger of the manual works through an offline period and a restart of its node', async (t) => {
-  const node = await start({ set: ['limits.messages_per_second=0'] })
+  const set = ['auth.guest=read', 'listeners.web.origins=localhost']
+  const node = await startProduction({ users: { ann: 'x', bob: 'x', cat: 'x' }, hasLobby: true, set })
   t.after(() => node.stop())
   const link = await startProxy(t, node)
   const [direct, far, browser] = await Promise.all([serve(t, node.url), serve(t, link.url), launch()])
@@ -82,11 +83,9 @@ test('the messenger of the manual works through an offline period and a restart 
   link.switchOff()
   await bob.getByRole('status').getByText('Offline').waitFor()
   await submit(bob, 'Message', 'from the tunnel')
-  const { token } = await logIn(node.url, 'cat', 'x')
-  for (let i = 0; i < 60; i++) {
-    await request(node.url, '/api/v1/rooms/lobby/messages', { token, body: { data: { text: `news ${i}` } } })
-    said.push(`cat: news ${i}`)
-  }
+  const news = numbered(60)
+  await fillRoom(node, 'cat', 'lobby', news)
+  said.push(...news.map((text) => `cat: ${text}`))
   await node.kill()
   await node.run()
   link.switchOn()
@@ -99,7 +98,7 @@ test('the messenger of the manual works through an offline period and a restart 
 })
 
 test('without a room, the messenger shows why a message was refused', async (t) => {
-  const node = await start({ set: ['rooms.auto_create=off'] })
+  const node = await startProduction({ users: { ann: 'x' }, set: ['listeners.web.origins=localhost'] })
   t.after(() => node.stop())
   const [origin, browser] = await Promise.all([serve(t, node.url), launch()])
   t.after(() => browser.close())
@@ -108,9 +107,7 @@ test('without a room, the messenger shows why a message was refused', async (t) 
   await page.getByLabel('User', { exact: true }).fill('ann')
   await page.getByLabel('Password').fill('x')
   await page.getByRole('button', { name: 'Enter' }).click()
-  await page.locator('#open [name=room]').fill('attic') // --dev creates the lobby.
-  await page.keyboard.press('Enter')
   await page.getByLabel('Message', { exact: true }).fill('is anybody here')
   await page.keyboard.press('Enter')
-  await page.getByRole('status').getByText('Room "attic" does not exist.').waitFor()
+  await page.getByRole('status').getByText('Room "lobby" does not exist.').waitFor()
 })

@@ -5,12 +5,12 @@ import { test } from 'node:test'
 import { compileFunction } from 'node:vm'
 import { logIn, request } from '@madang/chat'
 import mqtt from 'mqtt'
-import { start } from './madang.mjs'
+import { startProduction } from './madang.mjs'
 import { startProxy } from './proxy.mjs'
 import { shows, until } from './until.mjs'
 
 test('the short way loses and repeats no message', async (t) => {
-  const node = await start()
+  const node = await startProduction({ users: { ann: 'secret', bob: 'x' } })
   t.after(() => node.stop())
   const proxy = await startProxy(t, node)
   const { token } = await logIn(node.url, 'bob', 'x')
@@ -19,8 +19,8 @@ test('the short way loses and repeats no message', async (t) => {
 
   const page = readFileSync(new URL('../../docs/build/clients.md', import.meta.url), 'utf8')
   const program = /^import mqtt from 'mqtt'\n(.*?)^```/ms.exec(page)[1].replace('127.0.0.1:8080', new URL(proxy.url).host)
-  const printed = []
-  const output = { log: (line) => printed.push(line), error() {} }
+  const [printed, errors] = [[], []]
+  const output = { log: (line) => printed.push(line), error: (line) => errors.push(line) }
   const { client, send } = compileFunction(`${program}\nreturn { client, send }`, ['mqtt', 'console'])(mqtt, output)
   t.after(() => client.endAsync(true))
   let deliveries = 0
@@ -29,9 +29,9 @@ test('the short way loses and repeats no message', async (t) => {
     if (topic.endsWith('/msg/text') && ++deliveries === 1) proxy.switchOff()
   })
   const published = []
-  client.on('packetsend', (packet) => { if (packet.cmd === 'publish') published.push(packet) })
+  client.on('packetsend', (packet) => { if (packet.topic?.endsWith('/send')) published.push(packet) })
 
-  await new Promise((resolve) => { client.on('packetreceive', ({ cmd }) => { if (cmd === 'suback') resolve() }) })
+  await shows(() => errors, ['Room "lobby" does not exist.']) // The client has subscribed, and tried to join.
   send('team', 'one')
   await until(() => proxy.refused > 0)
   await call('/rooms/team/messages', { data: { text: 'missed' } })

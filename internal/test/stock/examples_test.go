@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -32,16 +33,35 @@ func foundIn(t *testing.T, page, pattern string) string {
 }
 
 // startPython runs the command of a page for a program on Paho, against a node.
-func startPython(t *testing.T, n *process.Node, page, name string) *program {
+func startPython(t *testing.T, n *process.Node, page, name string, env ...string) *program {
 	t.Helper()
 	_, port, _ := net.SplitHostPort(n.MQTT)
 	file := foundIn(t, page, `(?m)^python3 (\S+/`+name+`)`)
-	return startProgram(t, "env", "PYTHONPATH="+root+"/bin/clients/python", "python3", filepath.Join(root, file), port)
+	command := []string{"PYTHONPATH=" + root + "/bin/clients/python", "python3", filepath.Join(root, file), port}
+	return startProgram(t, slices.Concat([]string{"env"}, env, command)...)
+}
+
+// startProduction starts a node without --dev. Each setting has the form key=value.
+func startProduction(t *testing.T, users process.Users, settings ...string) *process.Node {
+	t.Helper()
+	binary := process.Build(t)
+	return process.Start(t, binary, t.TempDir(), process.Production(t, binary, users, settings...)...)
+}
+
+// expectComplaint waits until each program has printed the text as an error, in any case, and then kills it.
+func expectComplaint(t *testing.T, text string, programs ...*program) {
+	t.Helper()
+	for _, p := range programs {
+		sim.Eventually(t, "the program prints "+text, func() bool {
+			return strings.Contains(strings.ToLower(p.stderr.String()), text)
+		})
+		p.kill()
+	}
 }
 
 func TestBotsOfTheManual(t *testing.T) {
 	t.Parallel()
-	n := process.Start(t, process.Build(t), t.TempDir())
+	n := startProduction(t, process.Users{"python-bot": "secret", "go-bot": "secret", "ann": "x"})
 	binary := filepath.Join(t.TempDir(), "bot")
 	build := exec.CommandContext(t.Context(), "go", "build", "-o", binary, foundIn(t, "build/clients.md", `go run (\S+)`))
 	build.Dir = root
@@ -49,18 +69,23 @@ func TestBotsOfTheManual(t *testing.T) {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	_, port, _ := net.SplitHostPort(n.MQTT)
-	start := func() []*program {
-		return []*program{startPython(t, n, "build/clients.md", "bot.py"), startProgram(t, binary, "-port", port)}
+	start := func(env ...string) []*program {
+		inGo := slices.Concat([]string{"env"}, env, []string{binary, "-port", port})
+		return []*program{startPython(t, n, "build/clients.md", "bot.py", env...), startProgram(t, inGo...)}
 	}
+	expectComplaint(t, "bad user name or password", start("MADANG_PASSWORD=wrong")...)
+	expectComplaint(t, "does not exist", start()...)
+
+	n.CreateLobby()
 	bots, admin := start(), webtest.Login(t, n.Web, "admin", "x")
-	sim.Eventually(t, "both bots have joined", func() bool {
-		return admin.Must(t, "GET /rooms/lobby", nil)["members"] == 2.0
+	sim.Eventually(t, "both bots have joined the admin", func() bool {
+		return admin.Must(t, "GET /rooms/lobby", nil)["members"] == 3.0
 	})
 	for _, bot := range bots {
 		bot.kill()
 	}
 
-	ann := mqtttest.Dial(t, n.Addresses, mqtttest.Options{User: "ann"})
+	ann := mqtttest.Dial(t, n.Addresses, mqtttest.Options{User: "ann", Password: "x"})
 	ann.Say("lobby", "!ping")
 	ann.Subscribe("chat/rooms/lobby/msg/text")
 	start()
@@ -70,12 +95,14 @@ func TestBotsOfTheManual(t *testing.T) {
 	}
 }
 
+var bridgeUsers = process.Users{"bridge": "secret", "prober": "x", "ann": "x", "bob": "x"}
+
 // startBridge returns once the bridge has subscribed, which shows when it copies a message into the room probe.
 func startBridge(t *testing.T, n *process.Node) *program {
 	t.Helper()
 	bridge, admin := startPython(t, n, "start/migrate.md", "bridge.py"), webtest.Login(t, n.Web, "admin", "x")
 	admin.Send(t, "POST /rooms", `{"room":"probe","kind":"public"}`)
-	prober := mqtttest.Dial(t, n.Addresses, mqtttest.Options{User: "prober"})
+	prober := mqtttest.Dial(t, n.Addresses, mqtttest.Options{User: "prober", Password: "x"})
 	sim.Eventually(t, "the bridge has subscribed", func() bool {
 		prober.Publish(mqtttest.Message("chat/probe", "anyone there", 1))
 		_, page := admin.Send(t, "GET /rooms/probe/messages", "")
@@ -90,11 +117,12 @@ func TestBridgeOfTheManual(t *testing.T) {
 	if err := os.WriteFile(acl, []byte(foundIn(t, "start/migrate.md", "(?s)```\n(pattern .*?)```")), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	n := process.Start(t, process.Build(t), t.TempDir(), "--set", "auth.acl_file="+acl)
+	n := startProduction(t, bridgeUsers, "auth.acl_file="+acl)
+	n.CreateLobby()
 	bridge := startBridge(t, n)
-	reader := mqtttest.Dial(t, n.Addresses, mqtttest.Options{User: "bob"})
+	reader := mqtttest.Dial(t, n.Addresses, mqtttest.Options{User: "bob", Password: "x"})
 	reader.Subscribe("chat/rooms/lobby/msg/text")
-	old, seen := mqtttest.Dial(t, n.Addresses, mqtttest.Options{User: "ann"}), map[string]bool{}
+	old, seen := mqtttest.Dial(t, n.Addresses, mqtttest.Options{User: "ann", Password: "x"}), map[string]bool{}
 	for round := range 2 {
 		text := fmt.Sprint("안녕 ", round)
 		old.Publish(mqtttest.Message("chat/lobby", text, 1))
@@ -109,6 +137,13 @@ func TestBridgeOfTheManual(t *testing.T) {
 	}
 }
 
+func TestBridgeSaysWhyItCannotStart(t *testing.T) {
+	t.Parallel()
+	n := startProduction(t, process.Users{"bridge": "secret"})
+	expectComplaint(t, "bad user name", startPython(t, n, "start/migrate.md", "bridge.py", "MADANG_PASSWORD=wrong"))
+	expectComplaint(t, "auth.acl_file", startPython(t, n, "start/migrate.md", "bridge.py"))
+}
+
 // Without --dev a message creates no room, so the node refuses the copy.
 func TestBridgeKeepsARefusedMessage(t *testing.T) {
 	t.Parallel()
@@ -116,7 +151,7 @@ func TestBridgeKeepsARefusedMessage(t *testing.T) {
 	if err := os.WriteFile(acl, []byte("pattern readwrite chat/+\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	n := process.Start(t, process.Build(t), t.TempDir(), "--set", "auth.acl_file="+acl, "--set", "rooms.auto_create=off")
+	n := startProduction(t, bridgeUsers, "auth.acl_file="+acl)
 	bridge, admin := startBridge(t, n), webtest.Login(t, n.Web, "admin", "x")
 	awaitText := func(route, text string) {
 		sim.Eventually(t, route+" has "+text, func() bool {
@@ -125,7 +160,7 @@ func TestBridgeKeepsARefusedMessage(t *testing.T) {
 		})
 	}
 	create := func(room string) { admin.Send(t, "POST /rooms", fmt.Sprintf(`{"room":%q,"kind":"public"}`, room)) }
-	old := mqtttest.Dial(t, n.Addresses, mqtttest.Options{User: "ann"})
+	old := mqtttest.Dial(t, n.Addresses, mqtttest.Options{User: "ann", Password: "x"})
 	for _, name := range []string{"attic", "로비", "probe"} {
 		old.Publish(mqtttest.Message("chat/"+name, "hello "+name, 1))
 	}

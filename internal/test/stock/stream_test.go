@@ -63,7 +63,9 @@ func TestConverterForStream(t *testing.T) {
 	expect("the report", report.Bytes(), "link previews: 1", "only counts: 11", "could see: 1",
 		"invitation: 2", "title: 1")
 
-	n := process.Start(t, process.Build(t), t.TempDir())
+	n := startProduction(t, process.Users{
+		"ann": "x", "served": "x", "shadowed": "x", "banned": "x", "everywhere": "x", "declined": "x", "asked": "x",
+	})
 	admin := webtest.Login(t, n.Web, "admin", "x")
 	_, result := admin.Send(t, "POST /rooms/team/import", string(history))
 	expect("the import", result, `"added":3`)
