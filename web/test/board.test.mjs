@@ -1,18 +1,17 @@
 // The status board in Chromium, with the 500 riders of its demo.
 import assert from 'node:assert/strict'
-import { after, afterEach, before, beforeEach, test } from 'node:test'
+import { after, afterEach, before, test } from 'node:test'
 import { connect, logIn } from '@madang/chat'
 import axe from 'axe-core'
 import mqtt from 'mqtt'
 import { launch } from './browser.mjs'
-import { start } from './madang.mjs'
+import { start, startProduction } from './madang.mjs'
 import { shows, until } from './until.mjs'
 
 const limit = 180_000
 let node, browser
 const errors = []
 before(async () => { browser = await launch() })
-beforeEach(async () => { node = await start() }) // the riders of one test would stay on the board of the next
 afterEach(async () => {
   await Promise.all(browser.contexts().map((context) => context.close()))
   await node.stop()
@@ -23,7 +22,7 @@ after(async () => {
 })
 
 // dispatcher returns the board of a user in a browser of its own.
-async function dispatcher(user) {
+async function dispatcher(user, password) {
   const context = await browser.newContext({ viewport: { width: 1280, height: 800 }, locale: 'en-US' })
   const page = await context.newPage()
   page.setDefaultTimeout(limit)
@@ -31,6 +30,7 @@ async function dispatcher(user) {
   page.on('console', (message) => { if (message.type() === 'error') errors.push(message.text()) })
   await page.goto(`${node.url}/examples/board/`)
   await page.getByLabel('User name').fill(user)
+  if (password) await page.getByLabel('Password').fill(password)
   await page.getByRole('button', { name: 'Open the board' }).click()
   return page
 }
@@ -48,6 +48,7 @@ async function observer(t, user) {
 const stepOf = (room, key) => room.state.get(key)?.data.step
 
 test('500 riders move, and an order goes through its steps', { timeout: 2 * limit }, async (t) => {
+  node = await start() // The demo logs its riders in without passwords, which needs --dev.
   const page = await dispatcher('ann')
   await page.getByRole('button', { name: 'Send out 500 riders' }).click()
   await page.getByRole('img', { name: 'Map with 500 riders' }).waitFor()
@@ -89,10 +90,11 @@ async function recordSteps(t, key) {
 }
 
 test('of two dispatchers only one assigns an order', { timeout: 2 * limit }, async (t) => {
-  const ann = await dispatcher('ann')
+  node = await startProduction({ users: { ann: 'x', bob: 'x' }, set: ['listeners.web.pages=true'] })
+  const ann = await dispatcher('ann', 'x')
   await ann.getByRole('button', { name: 'Invite' }).waitFor()
   const room = await observer(t, 'ann')
-  const bob = await dispatcher('bob')
+  const bob = await dispatcher('bob', 'x')
   await bob.getByText('The board is private').waitFor()
   await ann.getByRole('button', { name: 'Invite' }).click()
   await ann.getByLabel('User name of a dispatcher').fill('bob')

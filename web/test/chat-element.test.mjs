@@ -13,7 +13,7 @@ import { launch, launchWithProfile } from './browser.mjs'
 import { storedText, untilDeleted, untilStored } from './browser-storage.mjs'
 import { fillRoom, numbered } from './chats.mjs'
 import { fileOf, png } from './files.mjs'
-import { start } from './madang.mjs'
+import { forPages, start, startProduction } from './madang.mjs'
 import { bubble, button, elsewhere, say } from './people.mjs'
 import { shows, until } from './until.mjs'
 
@@ -66,6 +66,21 @@ const assertInside = (inner, outer) => shows(async () => {
   const [a, b] = [await inner.boundingBox(), await outer.boundingBox()]
   return a && a.x >= b.x && a.y >= b.y && a.x + a.width <= b.x + b.width && a.y + a.height <= b.y + b.height || [a, b]
 }, true)
+
+test('two lines give a login with a password on a node without --dev', async (t) => {
+  const own = await startProduction({ users: { ann: 'correct horse', bob: 'x' }, set: forPages })
+  t.after(() => own.stop())
+  const direct = (await elsewhere(t, own.url, 'bob')).direct('ann')
+  await direct.post('psst')
+  await direct.open()
+  const page = await host(`<madang-chat url="${own.url}"></madang-chat>`, own)
+  await page.getByLabel('User name').fill('ann')
+  await page.getByLabel('Password', { exact: true }).fill('correct horse')
+  await page.keyboard.press('Enter')
+  await page.getByRole('link', { name: /bob/ }).click()
+  await say(page, 'hello')
+  await shows(() => direct.messages.map(({ data }) => data.text), ['psst', 'hello'], direct)
+})
 
 test('two lines give the whole chat, and leave the host page alone', async (t) => {
   const page = await host()

@@ -5,9 +5,8 @@ import { readFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import { after, before, test } from 'node:test'
 import { logIn } from '@madang/chat'
-import { start } from './madang.mjs'
 import { bubble, button, elsewhere } from './people.mjs'
-import { addOperator, changeTicket, conversationOf, deskAdmin, field, look, openPages } from './support.mjs'
+import { addOperator, changeTicket, conversationOf, deskAdmin, field, look, openPages, startDesk } from './support.mjs'
 import { shows, until } from './until.mjs'
 
 const manual = await readFile(new URL('../../docs/build/customize.md', import.meta.url), 'utf8')
@@ -16,7 +15,7 @@ const order = { type: 'order', data: { text: 'Order 7', id: 7, total: '<b>39 €
 let node, pages, site, address
 
 before(async () => {
-  [node, pages] = await Promise.all([start(), openPages()])
+  [node, pages] = await Promise.all([startDesk(['shop/mina', 'ann', 'bob']), openPages()])
   const bodies = { '/element': element, '/widget': widget, '/arabic': widget.split('\n')[0].replace('"de"', '"ar-EG"') }
   site = createServer(({ url }, answer) => {
     answer.setHeader('Content-Type', `text/${url in bodies ? 'html' : 'javascript'}; charset=utf-8`)
@@ -70,6 +69,7 @@ test('a German widget shows an order card', async (t) => {
 test('a desk translates its panel in the settings, and Arabic runs from right to left', async (t) => {
   const inbox = await pages.visit(t, `${node.url}/support/inbox/?desk=shop`)
   await inbox.getByLabel('User name').fill('admin')
+  await inbox.getByLabel('Password', { exact: true }).fill('x')
   await inbox.keyboard.press('Enter')
   await inbox.getByRole('link', { name: 'Settings' }).click()
   await inbox.getByLabel('Language code').fill('ar')

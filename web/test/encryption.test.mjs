@@ -9,7 +9,7 @@ import { promisify } from 'node:util'
 import { logIn } from '@madang/chat'
 import { runnerImport } from 'vite'
 import { openChat } from './chats.mjs'
-import { startCluster } from './madang.mjs'
+import { startCluster, startProduction } from './madang.mjs'
 import { shows, until } from './until.mjs'
 
 const root = new URL('../..', import.meta.url).pathname
@@ -19,9 +19,11 @@ let nodes
 before(async () => { nodes = await startCluster(3) })
 after(() => Promise.all(nodes.map((node) => node.stop())))
 
-test('the command of the manual', async () => {
+test('the command of the manual', async (t) => {
+  const node = await startProduction({ users: { ann: 'secret', bob: 'secret' } })
+  t.after(() => node.stop())
   const [command] = /^npm run .* -- /m.exec(await readFile(`${root}docs/features/encryption.md`, 'utf8'))
-  const { stdout } = await promisify(exec)(command + nodes[0].url, { cwd: root })
+  const { stdout } = await promisify(exec)(command + node.url, { cwd: root })
   assert.equal(stdout, ["ann's phone", "ann's laptop", "bob's phone", "bob's laptop"].map((name) => `${name}: Meet at noon? At the gate.\n`).join(''))
 })
 

@@ -10,7 +10,7 @@ import { connect, logIn, renew } from '@madang/chat'
 import { createCache } from '@madang/chat/cache'
 import { openChat, texts } from './chats.mjs'
 import { fileOf } from './files.mjs'
-import { freePort, start } from './madang.mjs'
+import { freePort, start, startProduction } from './madang.mjs'
 import { startFarCluster, startProxy } from './proxy.mjs'
 import { memoryShelf } from './contract/shelf.mjs'
 import { memory, shows, until } from './until.mjs'
@@ -217,7 +217,8 @@ test('a browser chats over HTTP while WebSocket is refused, and returns to it', 
 })
 
 test('the example of the manual reaches its second address', async (t) => {
-  const node = await startNode(t)
+  const node = await startProduction({ users: { ann: 'secret' }, hasLobby: true })
+  t.after(() => node.stop())
   const page = await readFile(new URL('../../docs/build/networks.md', import.meta.url), 'utf8')
   const code = /```javascript\n(.*?)```/s.exec(page)[1].replace('http://127.0.0.1:8080', node.url)
   const options = { cwd: new URL('..', import.meta.url) }

@@ -5,7 +5,7 @@ import { readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { gzipSync } from 'node:zlib'
-import { start } from './madang.mjs'
+import { startProduction } from './madang.mjs'
 import { blocks, newProject, run, web } from './package.mjs'
 import { until } from './until.mjs'
 
@@ -37,7 +37,7 @@ export const title: string = last?.from.name ?? room.name
 
 // Each comment after console.log in an example is a line that it prints.
 test('the examples of the README run and print what they say', async (t) => {
-  const node = await start()
+  const node = await startProduction({ users: { ann: 'secret', teabot: 'secret', cat: 'x' }, hasLobby: true })
   t.after(() => node.stop())
   const codes = examples('javascript')
   assert.equal(codes.length, 5)

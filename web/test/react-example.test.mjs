@@ -9,7 +9,7 @@ import { after, afterEach, before, test } from 'node:test'
 import { ChatError, connect, register } from '@madang/chat'
 import { createToken } from '@madang/chat/server'
 import { launch } from './browser.mjs'
-import { freePort, start } from './madang.mjs'
+import { freePort, start, startProduction } from './madang.mjs'
 import { blocks, newProject, run, web } from './package.mjs'
 import { shows, until } from './until.mjs'
 
@@ -17,7 +17,7 @@ const example = join(web, 'examples/react')
 const issuerPage = await readFile(join(web, '../docs/build/issuer.md'), 'utf8')
 const reactPage = await readFile(join(web, '../docs/build/react.md'), 'utf8')
 const faults = []
-let home, project, node, development, vite, browser, origin
+let home, project, node, lobbyNode, vite, browser, origin
 
 before(async () => {
   home = await mkdtemp(join(tmpdir(), 'madang-react-'))
@@ -33,7 +33,8 @@ before(async () => {
   project = await newProject([...packages, 'jose'], { parent: home })
   await cp(example, project, { recursive: true })
   await save('main.jsx', await readFile(join(example, 'main.jsx'), 'utf8'))
-  development = await start()
+  const set = ['listeners.web.origins=localhost', 'auth.register=open']
+  lobbyNode = await startProduction({ users: { ann: 'secret' }, hasLobby: true, set })
   await saveComponents()
 
   // StrictMode checks only in development, so this is Vite's server and not a build.
@@ -49,7 +50,7 @@ after(async () => {
   await browser?.close()
   if (vite?.kill()) await once(vite, 'exit')
   await node?.stop()
-  await development?.stop()
+  await lobbyNode?.stop()
   await rm(home, { recursive: true, force: true })
 })
 
@@ -61,7 +62,7 @@ async function saveComponents() {
   await save('lobby.html', blocks(reactPage, 'html')[0])
   await save('sidebar.jsx', sidebar)
   const both = lobby.replace('<Lobby />', '<Lobby /><Sidebar onOpen={(id) => { document.title = id }} />')
-  await save('lobby.jsx', `import { Sidebar } from './sidebar.jsx'\n${both}`, development.url)
+  await save('lobby.jsx', `import { Sidebar } from './sidebar.jsx'\n${both}`, lobbyNode.url)
 }
 
 async function visit(path) {
@@ -125,7 +126,7 @@ test('two users find each other and chat', async (t) => {
 })
 
 test('the components of docs/build/react.md work', async () => {
-  await register(development.url, { user: 'zoe', name: 'Zoe', password: 'correct horse' })
+  await register(lobbyNode.url, { user: 'zoe', name: 'Zoe', password: 'correct horse' })
   const page = await visit('/lobby.html')
   await click(page, 'Say hello')
   await shown(page, 'ann: hello')

@@ -5,7 +5,7 @@ import { readFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import { after, before, test } from 'node:test'
 import { launch } from './browser.mjs'
-import { start } from './madang.mjs'
+import { forPages, startProduction } from './madang.mjs'
 import { elsewhere } from './people.mjs'
 import { until } from './until.mjs'
 
@@ -13,7 +13,8 @@ const example = await readFile(new URL('../examples/screen.html', import.meta.ur
 
 let node, browser, site
 before(async () => {
-  [node, browser] = await Promise.all([start(), launch()])
+  const users = { ann: 'secret', bob: 'secret', carl: 'x', dan: 'secret' }
+  ;[node, browser] = await Promise.all([startProduction({ users, hasLobby: true, set: forPages }), launch()])
   const text = example.replaceAll('http://127.0.0.1:8080', node.url)
   site = createServer((_, answer) => answer.setHeader('Content-Type', 'text/html').end(text)).listen(0, '127.0.0.1')
   await once(site, 'listening')
@@ -24,13 +25,18 @@ after(async () => {
   await node?.stop()
 })
 
-// open shows the page to one user and waits until the user is a member of the lobby.
-async function open(name) {
+async function visit(name) {
   const page = await (await browser.newContext()).newPage()
   page.setDefaultTimeout(60_000)
   page.on('dialog', (dialog) => dialog.accept(name))
   page.on('pageerror', (error) => assert.fail(String(error)))
   await page.goto(`http://127.0.0.1:${site.address().port}/`)
+  return page
+}
+
+// open shows the page to one user and waits until the user is a member of the lobby.
+async function open(name) {
+  const page = await visit(name)
   await page.getByRole('button', { name: 'lobby (' }).waitFor()
   return page
 }
@@ -82,4 +88,13 @@ test('the list counts the unread messages of each room, and a room has its histo
   await dan.getByRole('button', { name: 'lobby (1)' }).click()
   await dan.getByText('carl: back to work').waitFor()
   await dan.getByRole('button', { name: 'lobby (0)' }).waitFor()
+})
+
+test('the page shows why the node refuses a login, a room or a message', async (t) => {
+  await (await visit('eve')).getByRole('alert').getByText('Unknown user or wrong password.').waitFor()
+  await (await elsewhere(t, node.url, 'admin')).call('room.delete', { room: 'lobby' })
+  const ann = await visit('ann')
+  await ann.getByRole('alert').getByText('"lobby"').waitFor()
+  await say(ann, 'hello')
+  await ann.getByText('ann: hello (Room "lobby" does not exist.)').waitFor()
 })

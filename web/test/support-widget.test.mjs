@@ -11,7 +11,7 @@ import { launchWithProfile } from './browser.mjs'
 import { png } from './files.mjs'
 import { start } from './madang.mjs'
 import { bubble, button, checkAccess, say } from './people.mjs'
-import { addOperator, answer, changeTicket, conversationOf, deskAdmin, launcher, member, openPages, openPanel, screenshot, startShop } from './support.mjs'
+import { addOperator, answer, changeTicket, conversationOf, deskAdmin, launcher, member, openPages, openPanel, screenshot, startDesk, startShop } from './support.mjs'
 import { shows, until } from './until.mjs'
 
 const secret = 'the secret that the shop shares with its desk'
@@ -137,6 +137,19 @@ test('outside office hours the panel names the next opening and takes an address
   await checkAccess(panel, 'address')
   await screenshot(page, 'widget-address')
   await say(panel, 'Thank you')
+})
+
+test('without --dev, a question in the example shop reaches an agent', async (t) => {
+  const own = await startDesk(['shop/mina'])
+  t.after(() => own.stop())
+  const agent = await addOperator(t, own.url, await deskAdmin(t, own.url), 'mina')
+  await agent.call('state.set', { room: 'desk', key: 'duty', data: { mina: true } })
+  const panel = await openPanel(await pages.visit(t, `${own.url}/examples/shop/`))
+  await say(panel, 'Is the moon jar in stock?')
+  const conversation = await conversationOf(panel)
+  await changeTicket(agent, conversation, { status: 'open', operator: 'mina' })
+  await (await joined(agent, conversation)).post('Yes, two are left.')
+  await bubble(panel, 'Yes, two are left.').waitFor()
 })
 
 test('a visitor leaves a bot for a person, and writes again after the conversation was erased', async (t) => {

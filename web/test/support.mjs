@@ -1,10 +1,13 @@
 // The people around the desk "shop" of a node for development: its admin, operators and visitors, and their browsers.
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
+import { mkdtempDisposable, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { connect, logIn } from '@madang/chat'
 import { launch } from './browser.mjs'
+import { forPages, startProduction } from './madang.mjs'
 import { checkAccess } from './people.mjs'
 import { until } from './until.mjs'
 
@@ -15,6 +18,15 @@ async function online(t, options) {
   t.after(() => chat.close())
   await until(() => chat.status === 'online', chat)
   return chat
+}
+
+// startDesk returns a node without --dev that has the desk shop, with its admin and these users. All passwords are x.
+export async function startDesk(names) {
+  await using dir = await mkdtempDisposable(join(tmpdir(), 'madang-desk-'))
+  const config = join(dir.path, 'madang.yaml')
+  await writeFile(config, "support: [{ namespace: shop, origins: ['http://127.0.0.1:*'], keep: 180d }]")
+  const users = Object.fromEntries(['shop/admin', ...names].map((name) => [name, 'x']))
+  return await startProduction({ config, users, set: [...forPages, 'auth.admins=admin,shop/admin'] })
 }
 
 // member connects a user of the desk's namespace with the library. t is a test, or any object with its method after.

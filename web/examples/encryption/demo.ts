@@ -8,7 +8,7 @@ const url = process.argv[2] ?? 'http://127.0.0.1:8080'
 const id = `secret-${Date.now()}`
 
 async function open(user: string, name: string): Promise<EncryptedRoom> {
-  const login = await logIn(url, user, 'any password', { device: name })
+  const login = await logIn(url, user, 'secret', { device: name })
   const device = new Device(connect({ url, login: () => Promise.resolve(login) }), name)
   await device.publish()
   return new EncryptedRoom(device, id)

@@ -8,7 +8,7 @@ import { after, before, test } from 'node:test'
 import { logIn } from '@madang/chat'
 import { untilStored } from '../browser-storage.mjs'
 import { fillRoom, numbered, openChat } from '../chats.mjs'
-import { start } from '../madang.mjs'
+import { startProduction } from '../madang.mjs'
 import { newProject, run, web } from '../package.mjs'
 import { bubble, button, fromEnd, say, write } from '../people.mjs'
 import { openPages } from '../support.mjs'
@@ -18,7 +18,9 @@ const apps = join(web, '../testdata/hosts')
 let node, pages, project, site, origin
 
 before(async () => {
-  node = await start({ set: ['limits.messages_per_second=0'] })
+  const buyers = ['vue', 'react'].flatMap((host) => ['typist', 'tapper', 'ann', 'bob'].map((name) => `${host}-${name}`))
+  const users = Object.fromEntries([...buyers, 'seller', 'cat', 'dan'].map((name) => [name, 'x']))
+  node = await startProduction({ users, hasLobby: true, set: ['listeners.web.origins=localhost', 'files.enabled=true'] })
   pages = await openPages()
   await buildApps()
   site = createServer((request, response) => { serve(request, response).catch(() => response.writeHead(503).end()) })
