@@ -31,15 +31,25 @@ func readKotlinFile(t *testing.T, name string) string {
 	return string(text)
 }
 
-// TestKotlinOnAndroid runs the SDK and the sample of make apk in Robolectric, each with a node of its own.
+// sampleUsers are the users of the tests that extend SampleFixture.
+const sampleUsers = "ann bob cat dan eve fay gil hal ivy jo kim lee max mina noa oli pia quinn ravi sam tia uma"
+
+// TestKotlinOnAndroid runs the SDK, the manual's program and the sample of make apk in Robolectric. Each has a node of
+// its own, and only the SDK's runs with --dev.
 func TestKotlinOnAndroid(t *testing.T) {
 	t.Parallel()
 	binary, web, sample, radio := process.Build(t), porttest.Free(t), porttest.Free(t), porttest.Free(t)
+	manual := startProduction(t, process.Users{"ann": "secret"})
+	manual.CreateLobby()
 	process.Start(t, binary, t.TempDir(), "--set", "listeners.web.bind="+web, "--set", "limits.file=1MiB")
+	users := process.Users{}
+	for user := range strings.FieldsSeq(sampleUsers) {
+		users[user] = "x"
+	}
 	// SampleTest has its relay at radio. The advertised address must not lead around it.
-	process.Start(t, binary, t.TempDir(), "--set", "listeners.web.bind="+sample,
-		"--set", "listeners.web.advertise="+radio)
+	startProduction(t, users, "files.enabled=true", "listeners.web.bind="+sample, "listeners.web.advertise="+radio)
 	maven := exec.CommandContext(t.Context(), "mvn", "--batch-mode", "--quiet", "test",
+		"-Dmadang.manual=http://"+manual.Web,
 		"-Dmadang.url=http://"+web, "-Dmadang.sample=http://"+sample, "-Dmadang.radio=http://"+radio)
 	maven.Dir = root + "/sdk/kotlin/robolectric"
 	if out, err := maven.CombinedOutput(); err != nil {
@@ -62,6 +72,7 @@ func startKotlinChat(t *testing.T, args ...string) *kotlinChat {
 	t.Helper()
 	binary, data, web := process.Build(t), t.TempDir(), porttest.Free(t)
 	k := &kotlinChat{t: t, web: web, network: relay.Start(t, web), appData: t.TempDir()}
+	args = append(args, process.Production(t, binary, process.Users{"ann": "x", "bob": "x"})...)
 	// The client learns the advertised address, which must not lead around the relay.
 	args = append(args, "--set", "listeners.web.bind="+k.web, "--set", "listeners.web.advertise="+k.network.Addr)
 	k.runNode = func() *process.Node { return process.Start(t, binary, data, args...) }

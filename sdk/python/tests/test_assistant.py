@@ -50,7 +50,7 @@ async def test_assistant_of_the_manual(tmp_path):
         await until(has_grown)
         return seq
 
-    with Node(tmp_path) as node, serving(complete) as model:
+    with Node(tmp_path, users={"ann": "x", "assistant": "secret"}) as node, serving(complete) as model:
         program = node.program_of_manual(0)
         assert len(program.splitlines()) <= 20
         with Program(sys.executable, "-c", program, f"{model}/v1", "m", cwd=tmp_path) as bot:

@@ -54,8 +54,11 @@ def test_backend_of_the_manual(tmp_path):
     (tmp_path / "keys").write_text(re.search(r"^.*[0-9a-f]{64}.*$", made.stderr, re.MULTILINE)[0])
     (tmp_path / "secret").write_text(SECRET)
     with serving(receive) as url:
-        config = f"webhooks: [{{name: w, url: '{url}', secret_file: secret, allow_private: true, events: [message.created]}}]"
-        with Node(tmp_path, "auth.service_keys_file=keys", config=config) as node:
+        hook = f"name: w, url: '{url}', secret_file: secret, allow_private: true, namespaces: [chat], events: [message.created]"
+        settings = ("auth.service_keys_file=keys", "files.enabled=true")
+        with Node(tmp_path, *settings, config=f"webhooks: [{{{hook}}}]", users={"admin": "x"}) as node:
+            with SyncService(node.url, made.stdout) as service:
+                service.call("room.put", room="lobby", kind="public")
             for _ in range(2):
                 command = [sys.executable, "-c", node.program_of_manual(1)]
                 env = os.environ | {"MADANG_URL": node.url, "MADANG_KEY": made.stdout}

@@ -48,13 +48,18 @@ class Program:
 
 
 class Node(Program):
-    def __init__(self, directory, *settings, config="{}"):
+    """With users, a map of names to passwords, the node runs without --dev, and only they can log in."""
+
+    def __init__(self, directory, *settings, config="{}", users=None):
         web, self.ops, self.mqtt = free_address(), free_address(), free_address()
         self.url = f"http://{web}"
         (directory / "madang.yaml").write_text(config)
         settings += (f"listeners.web.bind={web}", f"listeners.ops.bind={self.ops}", f"listeners.mqtt.bind={self.mqtt}")
-        flags = [f"--set={setting}" for setting in settings]
-        super().__init__(BINARY, "serve", "--dev", "--data-dir=data", "--config=madang.yaml", *flags, cwd=directory)
+        for user, password in (users or {}).items():
+            add = [BINARY, "user", "add", user, "--file=users"]
+            subprocess.run(add, input=f"{password}\n", text=True, cwd=directory, capture_output=True, check=True)
+        flags = ["--set=auth.users_file=users" if users else "--dev", *(f"--set={setting}" for setting in settings)]
+        super().__init__(BINARY, "serve", "--data-dir=data", "--config=madang.yaml", *flags, cwd=directory)
 
     def __enter__(self):
         super().__enter__()
@@ -123,8 +128,8 @@ class Relay:
         writer.close()
 
 
-def token_of(url, user):
-    return HTTP.post(f"{url}/api/v1/auth/login", json={"user": user, "password": "x"}).json()["token"]
+def token_of(url, user, password="x"):
+    return HTTP.post(f"{url}/api/v1/auth/login", json={"user": user, "password": password}).json()["token"]
 
 
 def story(test):
@@ -150,7 +155,7 @@ async def wait_for_bot(url, chat, bot):
     await room.post(type="probe")
     me = await chat.call("whoami")
     if not me["admin"]:  # Other users get deliveries only from a room that the bot has accepted.
-        as_bot = {"Authorization": f"Bearer {token_of(url, f'{me["namespace"]}/{bot}')}"}
+        as_bot = {"Authorization": f"Bearer {token_of(url, f'{me["namespace"]}/{bot}', 'secret')}"}
         joined = await asyncio.to_thread(HTTP.post, f"{url}/api/v1/rooms/{room.id}/join", headers=as_bot)
         joined.raise_for_status()
 

@@ -15,7 +15,7 @@ import { createInterface } from 'node:readline'
 import { pipeline } from 'node:stream'
 import { test } from 'node:test'
 import { connect, logIn, request } from '@madang/chat'
-import { binary, start } from '../madang.mjs'
+import { binary, start, startProduction } from '../madang.mjs'
 import { startProxy } from '../proxy.mjs'
 import { pathOf, riders } from '../ride/riders.mjs'
 import { shows } from '../until.mjs'
@@ -115,8 +115,9 @@ export function drive(ask) {
   return app
 }
 
+// startNode returns a node that stops with the test. With the option users, it runs without --dev.
 export async function startNode(t, options) {
-  const node = await start(options)
+  const node = await (options?.users ? startProduction(options) : start(options))
   t.after(() => node.stop())
   return node
 }

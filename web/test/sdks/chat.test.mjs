@@ -394,7 +394,7 @@ scenario('redirects')('a redirect gets no password, and a refused WebSocket mean
 })
 
 if (terminals[sdk]) test('the terminal chat prints, sends and ends with its input', async (t) => {
-  const { node, team, texts } = await startTeam(t)
+  const { node, team, texts } = await startTeam(t, { users: { ann: 'x', bob: 'x' } })
   await team.post('hello\u001b[2J')
   const ann = run(t, [...terminals[sdk], node.url, 'ann', 'team', newDirectory()], { env: { MADANG_PASSWORD: 'x' } })
   assert.equal(await ann.nextLine(/^bob/), 'bob: hello [2J')

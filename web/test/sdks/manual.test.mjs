@@ -8,7 +8,7 @@ import { blocksOfPage, newDirectory, newProject, run, sdk, startTeam } from './a
 const files = { swift: ['Package.swift', 'Sources/main.swift'], dart: ['pubspec.yaml', 'bin/hello.dart'] }[sdk]
 
 test('the first program of the manual chats with a user of JavaScript', async (t) => {
-  const { node, bob } = await startTeam(t)
+  const { node, bob } = await startTeam(t, { users: { ann: 'secret', bob: 'x' }, hasLobby: true })
   const [manifest, program, command] = blocksOfPage()
   assert.ok(program.split('\n').length <= 15, 'the program has more than 15 lines')
 

@@ -75,6 +75,7 @@ class AndroidTest {
     }
 
     @Test fun runsTheManual() = story {
+        val url = System.getProperty("madang.manual")!!
         val chat = Chat(url, SqliteStore(File(context.noBackupFilesDir, "chat.db")))
         chat.logIn("ann", "secret") // only once; later starts have the stored login
         chat.resume()
