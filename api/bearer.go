@@ -62,7 +62,7 @@ func (a *API) identify(ctx huma.Context, next func(huma.Context)) {
 		a.writeProblem(w, rpc.ProblemFrom(err))
 		return
 	}
-	if id.Method == auth.MethodService && a.cfg.OnAPIKey != nil && !a.cfg.Shared(addr) {
+	if id.Method == auth.MethodService && id.Home == nil && a.cfg.OnAPIKey != nil && !a.cfg.Shared(addr) {
 		a.cfg.OnAPIKey(addr)
 	}
 	ctx = huma.WithContext(ctx, auth.WithAddr(ctx.Context(), addr))
@@ -120,8 +120,8 @@ func (a *API) spendOne(ctx huma.Context, next func(huma.Context)) {
 	next(ctx)
 }
 
-// caller returns the identity of the caller. A service key acts in the namespace of the header Madang-Namespace, and
-// as the user of Madang-As.
+// caller returns the identity of the caller. A service key or the operator acts in the namespace of the header
+// Madang-Namespace, and a key as the user of Madang-As.
 func (a *API) caller(r *http.Request, op *huma.Operation) (auth.Identity, error) {
 	headers := r.Header.Values("Authorization")
 	ns, as := r.Header.Values("Madang-Namespace"), r.Header.Values("Madang-As")
@@ -134,7 +134,7 @@ func (a *API) caller(r *http.Request, op *huma.Operation) (auth.Identity, error)
 	isFromOutside := inPath != "" && strings.Join(ns, ",") == inPath && len(as) == 0 && auth.IsOperator(id)
 	if err == nil && len(ns) > 0 && !isFromOutside {
 		row := a.cfg.Table.Find(op.OperationID)
-		id.IsOperatorCall = row != nil && row.Has(rpc.ForOperator)
+		id.IsOperatorCall = row != nil && row.Has(rpc.InSuspended)
 		id, err = a.cfg.Calls.Config().Auth.In(r.Context(), id, strings.Join(ns, ","))
 	}
 	if err == nil && len(as) > 0 {

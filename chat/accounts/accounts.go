@@ -13,6 +13,7 @@ import (
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/quota"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 // Tokens issues tokens and checks passwords; *auth.Chain implements it.
@@ -30,6 +31,7 @@ type Tokens interface {
 	HashPassword(ctx context.Context, password string) (string, error)
 	MaySetPassword(by auth.Identity, ns, user string) error
 	CheckPassword(ctx context.Context, id auth.Identity, password string, addr netip.Addr) (hash string, err error)
+	LinkMakerOf(id auth.Identity) (*command.LinkMaker, error)
 	RecheckLinkMaker(ns string, link *storage.PasswordLink) (auth.Identity, error)
 	Imitates(ns, user string) bool
 	IsLockedOut(ns, user string) bool

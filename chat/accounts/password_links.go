@@ -90,7 +90,9 @@ func (s *Service) CreatePasswordLink(
 		Key: storage.UserKey{NS: id.Namespace, User: in.User}, By: calls.ActorOf(id),
 		Link: sum[:], LinkTTL: ttl.Milliseconds(),
 	}
-	cmd.LinkMaker = auth.LinkMakerOf(id)
+	if cmd.LinkMaker, err = s.cfg.Auth.LinkMakerOf(id); err != nil {
+		return PasswordLink{}, rpc.ProblemFrom(err)
+	}
 	if in.Name != "" {
 		if err := s.setName(id, cmd, in.Name); err != nil {
 			return PasswordLink{}, err

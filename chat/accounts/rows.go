@@ -18,7 +18,7 @@ func (s *Service) loginRows() []*rpc.Call {
 		rpc.Define("logout", "POST /auth/logout", auth.ScopeUsers,
 			"End a token, a device, or all logins of a user\n"+
 				"All nodes refuse the tokens. Connections, stored sessions, push tokens and keys end.",
-			s.Logout, rpc.NotFound, rpc.ForOperator),
+			s.Logout, rpc.NotFound, rpc.InSuspended),
 		rpc.Define("register_token", "POST /auth/register_token", auth.ScopeUsers,
 			"Get a token with which a user can register, as an admin", s.RegisterToken, rpc.Creates, rpc.NoQuota),
 	)
@@ -34,7 +34,7 @@ func (s *Service) userRows() []*rpc.Call {
 		rpc.Define("user.search", "GET /users", auth.ScopeUsers,
 			"Find users by a part of their id or name\nThose whose id or name begins with it come first.",
 			s.UserSearch, rpc.Strong, rpc.Heavy),
-		rpc.Define("user.get", "GET /users/{user}", auth.ScopeUsers, "Get a user", s.UserGet, rpc.Strong, rpc.ForOperator),
+		rpc.Define("user.get", "GET /users/{user}", auth.ScopeUsers, "Get a user", s.UserGet, rpc.Strong, rpc.InSuspended),
 		rpc.Define("profiles", "POST /profiles", auth.ScopeUsers,
 			"Get up to 100 users at once", s.Profiles, rpc.Strong, rpc.NoQuota),
 		rpc.Define("user.set", "PATCH /users/{user}", auth.ScopeUsers,
@@ -51,7 +51,7 @@ func (s *Service) userRows() []*rpc.Call {
 			"Check whether a name is free for an import, and whether its source was deleted, as an admin",
 			s.CheckImport, rpc.Strong, rpc.NoRPC),
 		rpc.Define("user.delete", "DELETE /users/{user}", auth.ScopeUsers,
-			"Delete a user", s.UserDelete, rpc.Conflict, rpc.Conditional, rpc.ForOperator),
+			"Delete a user", s.UserDelete, rpc.Conflict, rpc.Conditional, rpc.InSuspended),
 	)
 }
 

@@ -159,8 +159,9 @@ func (c *Calls) ProtectConfigured(id auth.Identity, ns, user string) error {
 
 // auditRead records that an admin, an auditor or a service key has read a room without membership.
 func (c *Calls) auditRead(a AuditedRead) {
+	by, as := rpc.CredentialOf(a.Reader)
 	c.cfg.Events.Record(logs.Event{
-		Name: logs.Audit, Message: "audit: room read without membership", By: a.Reader.Login(), Action: logs.RoomRead,
+		Name: logs.Audit, Message: "audit: room read without membership", By: by, As: as, Action: logs.RoomRead,
 		Target: "room:" + a.Room.Room, Code: "ok", RequestID: a.Reader.RequestID,
 	})
 }

@@ -132,11 +132,11 @@ func (c *Calls) Rows() []*rpc.Call {
 			rpc.Define("mod.mutes", "GET /rooms/{room}/mutes", auth.ScopeModerate, "List the muted users of a room"+shortPages, c.Mutes, rpc.Strong, rpc.Heavy),
 			rpc.Define("room.hold", "PUT /rooms/{room}/hold", auth.ScopeAdmin, "Put a room on hold, as an admin\n"+
 				"The room then loses no entry, file or state value. Edits and deletions are refused, and retention waits.",
-				c.Hold, rpc.Conflict, rpc.ForOperator),
+				c.Hold, rpc.Conflict, rpc.InSuspended),
 			rpc.Define("room.release", "DELETE /rooms/{room}/hold", auth.ScopeAdmin, "Lift the hold of a room, as an admin\n"+
-				"Retention, expiry and the deletions of users then catch up.", c.Release, rpc.Conflict, rpc.ForOperator),
+				"Retention, expiry and the deletions of users then catch up.", c.Release, rpc.Conflict, rpc.InSuspended),
 			rpc.Define("holds.list", "GET /holds", auth.ScopeRead,
-				"List the rooms on hold, as an admin or auditor", c.Holds, rpc.Strong, rpc.ForOperator),
+				"List the rooms on hold, as an admin or auditor", c.Holds, rpc.Strong, rpc.InSuspended),
 			rpc.Define("mod.audit", "GET /rooms/{room}/audit", auth.ScopeModerate, "List the moderation actions in a room", c.Audit, rpc.Strong),
 		),
 		rpc.About("namespace",

@@ -34,11 +34,11 @@ func (c *Call) isReadAsUser(id auth.Identity) bool {
 }
 
 // IsAudited reports whether a call gets an audit line: each change by an admin or a service key, also for a user, each
-// read of a key for a user, and each export. Other users get none for a refused export, since audit lines have no
-// limit.
+// read of a key for a user, each call of the operator in a tenant, and each export. Other users get none for a refused
+// export, since audit lines have no limit.
 func (c *Call) IsAudited(id auth.Identity, isRefused bool) bool {
 	if id.Admin || id.Service || id.By != "" {
-		return c.isChange() || c.isExport() || (c.isReadAsUser(id) && !isRefused)
+		return id.Home != nil || c.isChange() || c.isExport() || (c.isReadAsUser(id) && !isRefused)
 	}
 	return c.isExport() && !isRefused
 }
@@ -85,7 +85,7 @@ func (t *Table) Record(o *Outcome) {
 	}
 	if isAudited {
 		e := logs.Event{Name: logs.Audit, Addr: o.Addr, Action: o.Call.Name, Target: o.Call.target(param), Code: code}
-		e.By, e.As = credentialOf(o.Caller)
+		e.By, e.As = CredentialOf(o.Caller)
 		e.RequestID = o.Caller.RequestID
 		if o.Call.isReadAsUser(o.Caller) {
 			e.Action, e.Op, e.Target = logs.RoomRead, o.Call.Name, "room:"+cmp.Or(param("room"), "*")
@@ -94,8 +94,11 @@ func (t *Table) Record(o *Outcome) {
 	}
 }
 
-// credentialOf returns the owner of the credential with which a call was made, and the user for whom it acts, if any.
-func credentialOf(id auth.Identity) (by, as string) {
+// CredentialOf returns the owner of the credential with which a call was made, and the user for whom it acts, if any.
+func CredentialOf(id auth.Identity) (by, as string) {
+	if id.Home != nil {
+		return id.Home.Login(), id.Login()
+	}
 	if id.By == "" {
 		return id.Login(), ""
 	}

@@ -113,7 +113,7 @@ const (
 	NoLogin                        // the call needs no token, even if the node refuses guests
 	Conditional                    // If-Match and If-None-Match apply; see command.ConditionOf
 	LargeBody                      // the body has a part of a file
-	ForOperator                    // the operator can make the call in any namespace, even in a suspended one
+	InSuspended                    // the operator and keys for all namespaces can make the call in a suspended one
 )
 
 // Has reports whether the call has an option.

@@ -38,7 +38,7 @@ func (s *Service) Rows() []*rpc.Call {
 		rpc.Declare("room.export", "GET /rooms/{room}/export", auth.ScopeRead,
 			"Export a room as lines of JSON, as an owner, an admin, an auditor or a service\n"+
 				"The lines are the room, its entries in order, state, reactions, members and marks. "+
-				"The last line confirms that the export is complete. It does not contain later entries.", rpc.ForOperator),
+				"The last line confirms that the export is complete. It does not contain later entries.", rpc.InSuspended),
 		rpc.Declare("namespaces.export", "GET /namespaces/{namespace}/export", auth.ScopeAdmin,
 			"Export a namespace as lines of JSON, as the operator or its admin\n"+
 				"The lines are its rules, limits and broadcasts, and the exports of its users and rooms. "+
@@ -52,6 +52,6 @@ func (s *Service) Rows() []*rpc.Call {
 		rpc.Define("imports.list", "GET /imports", auth.ScopeAdmin,
 			"List the rooms that have the history of another system, as an admin", s.Imports, rpc.Strong, rpc.NoRPC),
 		rpc.Declare("user.export", "GET /users/{user}/export", auth.ScopeUsers,
-			"Export the data of a user as lines of JSON, as that user, an admin or a service", rpc.ForOperator),
+			"Export the data of a user as lines of JSON, as that user, an admin or a service", rpc.InSuspended),
 	)
 }

@@ -52,10 +52,16 @@ type linkClaims struct {
 	SecretName        string `json:"x,omitempty"` // see signingKey
 	NamespaceCreation uint64 `json:"y,omitempty"`
 	AccountCreation   uint64 `json:"z,omitempty"`
+
+	Tenant string `json:"o,omitempty"` // in which the operator has made the link; the other claims describe their login
 }
 
 // Links returns a function that makes the link to a resource for id, which must not be a guest. The error is a *Refusal.
 func (c *Chain) Links(id Identity) (link func(resource string) string, expires time.Time, err error) {
+	var tenant string
+	if id.Home != nil {
+		tenant, id = id.Namespace, *id.Home
+	}
 	signer, refusal := c.broker.current(id.Namespace)
 	if refusal != nil {
 		return nil, time.Time{}, refusal
@@ -66,7 +72,7 @@ func (c *Chain) Links(id Identity) (link func(resource string) string, expires t
 		expires = id.Expires
 	}
 	l := claimsOfLink(id)
-	l.Expires = expires.Unix()
+	l.Expires, l.Tenant = expires.Unix(), tenant
 	u, refusal := c.account(id.Namespace, id.User)
 	if refusal == nil {
 		refusal = c.checkSource(&id, u)
@@ -141,6 +147,9 @@ func (c *Chain) VerifyLink(resource, link string) (Identity, error) {
 	}
 	now.Source = c.currentSource(&now, u)
 	now.Expires = id.Expires // a service key has none
+	if l.Tenant != "" {
+		return c.resumeIn(now, l.Tenant)
+	}
 	return now, nil
 }
 

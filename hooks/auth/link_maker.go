@@ -2,24 +2,40 @@ package auth
 
 import (
 	"encoding/json"
+	"strconv"
+	"strings"
 
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
 
-// LinkMakerOf returns what a password link stores of the admin or service key that makes it.
-func LinkMakerOf(id Identity) *command.LinkMaker {
-	m := &command.LinkMaker{User: id.User, Method: claimsOfLink(id).Method, Signer: id.Signer, AdminByHook: id.AdminByHook}
-	if id.Service {
-		m.Key = id.TokenID
+// operatorKey begins the Key of a maker who is the operator in a tenant. The Lapses of their account follow, because
+// the store looks for a maker's account only in the namespace of the link.
+const operatorKey = "operator:"
+
+// LinkMakerOf returns what a password link stores of the admin or service key that makes it. The error is a *Refusal.
+func (c *Chain) LinkMakerOf(id Identity) (*command.LinkMaker, error) {
+	claim, refusal := c.makerClaim(id)
+	if refusal != nil {
+		return nil, refusal
 	}
-	return m
+	return claim.Maker, nil
 }
 
 // RecheckLinkMaker returns the maker of a password link with their current roles. It checks them as if they logged in
 // now, so their logouts do not count. The error is a *Refusal.
 func (c *Chain) RecheckLinkMaker(ns string, link *storage.PasswordLink) (Identity, error) {
-	m := link.Maker
+	m := *link.Maker
+	if lapses, isOperator := strings.CutPrefix(m.Key, operatorKey); isOperator {
+		m.User, m.Key = strings.TrimPrefix(m.User, servicePrefix), ""
+		atHome := storage.PasswordLink{Maker: &m}
+		atHome.MakerLapses, _ = strconv.ParseUint(lapses, 10, 64) // makerClaim has written it
+		home, err := c.RecheckLinkMaker(defaultNamespace, &atHome)
+		if err != nil {
+			return Identity{}, err
+		}
+		return c.resumeIn(home, ns)
+	}
 	u, refusal := c.account(ns, m.User)
 	if refusal != nil {
 		return Identity{}, refusal
@@ -46,7 +62,17 @@ type makerClaim struct {
 }
 
 func (c *Chain) makerClaim(by Identity) (makerClaim, *Refusal) {
-	claim := makerClaim{Maker: LinkMakerOf(by)}
+	if by.Home != nil {
+		home, refusal := c.makerClaim(*by.Home)
+		home.Maker.User, home.Maker.Key = by.User, operatorKey+strconv.FormatUint(home.Lapses, 10)
+		return makerClaim{Maker: home.Maker}, refusal
+	}
+	claim := makerClaim{Maker: &command.LinkMaker{
+		User: by.User, Method: claimsOfLink(by).Method, Signer: by.Signer, AdminByHook: by.AdminByHook,
+	}}
+	if by.Service {
+		claim.Maker.Key = by.TokenID
+	}
 	u, refusal := c.account(by.Namespace, by.User)
 	if u != nil {
 		claim.Lapses = u.Lapses

@@ -138,6 +138,13 @@ func loadServiceKeys(path string) ([]serviceKey, error) {
 	return keys, errors.Join(faults...)
 }
 
+// ServiceKeys calls yield for each key, in the order of the file.
+func (c *Chain) ServiceKeys(yield func(name, namespace string, scopes Scope)) {
+	for _, k := range c.files.Load().services {
+		yield(k.name, k.namespace, k.scopes)
+	}
+}
+
 // looksLikeServiceKey reports whether a token has the prefix of a service key.
 func looksLikeServiceKey(s string) bool { return strings.HasPrefix(s, serviceKeyPrefix) }
 
@@ -214,7 +221,25 @@ func (c *Chain) recheckAs(id Identity) (Identity, error) {
 	return id, nil
 }
 
-// In returns the identity of a service key in the namespace that its request names. The error is a *Refusal.
+// operatorIn returns the identity with which an admin of the default namespace acts in a tenant. It is that of a key,
+// because the tenant may have a user of the same name.
+func operatorIn(home Identity, ns string) Identity {
+	return Identity{
+		Namespace: ns, User: servicePrefix + home.User, Name: home.Name, Service: true, OfAll: true, Admin: true,
+		Scopes: ScopeAdmin, Method: MethodService, Expires: home.Expires, IsOperatorCall: home.IsOperatorCall, Home: &home,
+	}
+}
+
+// resumeIn returns the identity behind a link or token that home has made in a tenant, if home is still an operator.
+func (c *Chain) resumeIn(home Identity, ns string) (Identity, error) {
+	if !IsOperator(home) {
+		return Identity{}, unauthenticated("the maker of this link is no longer an admin of the default namespace")
+	}
+	return c.begin(operatorIn(home, ns))
+}
+
+// In returns the identity of a service key or the operator in the namespace that a request names. The error is a
+// *Refusal.
 func (c *Chain) In(ctx context.Context, id Identity, ns string) (Identity, error) {
 	switch {
 	case !ValidNamespace(ns):
@@ -222,14 +247,11 @@ func (c *Chain) In(ctx context.Context, id Identity, ns string) (Identity, error
 		return Identity{}, refuse(CodeBadPayload, title)
 	case ns == id.Namespace:
 		return id, nil
-	case id.IsOperatorCall && !id.Service && IsOperator(id): // The tenant may have a user of the same name.
-		home := id
-		id = Identity{
-			User: servicePrefix + id.User, Name: id.Name, Service: true, OfAll: true, Admin: true, Scopes: ScopeAdmin,
-			Method: MethodService, Expires: id.Expires, IsOperatorCall: true, Home: &home,
-		}
+	case !id.Service && IsOperator(id):
+		id = operatorIn(id, ns)
 	case !id.Service || !id.OfAll:
-		return Identity{}, refuse(CodeForbidden, "only a service key for all namespaces (*) can choose another namespace")
+		return Identity{}, refuse(CodeForbidden,
+			"only an admin of the default namespace or a service key for all namespaces (*) can choose another namespace")
 	}
 	id.Namespace = ns
 	id, err := c.begin(id)

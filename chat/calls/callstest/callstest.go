@@ -281,6 +281,11 @@ func (t *Tokens) As(id auth.Identity, login string) (auth.Identity, error) {
 // MaySetPassword allows every password.
 func (*Tokens) MaySetPassword(auth.Identity, string, string) error { return nil }
 
+// LinkMakerOf returns a maker with only the name.
+func (*Tokens) LinkMakerOf(id auth.Identity) (*command.LinkMaker, error) {
+	return &command.LinkMaker{User: id.User}, nil
+}
+
 // RecheckLinkMaker returns the maker as an admin.
 func (t *Tokens) RecheckLinkMaker(ns string, link *storage.PasswordLink) (auth.Identity, error) {
 	return t.Recheck(auth.Identity{Namespace: ns, User: link.Maker.User, Admin: true})

@@ -238,7 +238,7 @@ func TestOperatorResolvesASuspendedTenant(t *testing.T) {
 			ask(c, "POST /auth/logout", `{"user":"ann","all":true}`, `"all":true`)
 		}
 		ask(s.caller, "GET /rooms/visit/messages", "", code("suspended"))
-		ask(s.operator, "GET /rooms/visit/messages", "", code("forbidden"))
+		ask(s.operator, "GET /rooms/visit/messages", "", code("suspended"))
 		ask(s.as("ann"), "GET /rooms/visit/export", "", code("forbidden"))
 		for _, own := range []caller{s.birchKey, s.byIssuer("birch/boss", "admin")} {
 			ask(own, "PUT /rooms/visit/hold", "", code("suspended"))

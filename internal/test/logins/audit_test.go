@@ -101,6 +101,54 @@ func TestAuditFollowsTheKey(t *testing.T) {
 	})
 }
 
+// TestAuditFollowsTheOperator makes every call of the table in a tenant.
+func TestAuditFollowsTheOperator(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		log := new(auditLog)
+		n := testcluster.Start(t, testcluster.Options{Log: log, Set: []string{"log.format=text"}})
+		token, calls := chat.Login(t, n, "admin"), 0
+		const inBirch = "Madang-Namespace: birch"
+		for i, row := range n.Calls().Rows() {
+			if row.Path == "" || !needsIdentity(t, n, row.Method, row.Path) {
+				continue
+			}
+			name := fmt.Sprint("n", i)
+			chat.MustRequest(t, n, token, "PUT /rooms/"+name, `{"members":[{"user":"`+name+`"}]}`, inBirch)
+			log.take()
+			path := strings.NewReplacer("{room}", name, "{user}", name).Replace(row.Path)
+			path = regexp.MustCompile(`\{\w+\}`).ReplaceAllString(path, "1")
+			if strings.HasSuffix(row.Path, "{room}/events") {
+				path += "?wait=0"
+			}
+			r := chat.Request(t, n, token, row.Method+" "+path, "", inBirch)
+			lines := log.take()
+			if !strings.Contains(lines, "action="+row.Name+" ") {
+				t.Errorf("%s returns %d without an audit line: %s", row.Name, r.Status, lines)
+			}
+			for line := range strings.Lines(lines) {
+				if !strings.Contains(line, "by=chat/admin ") || !strings.Contains(line, "as=birch/svc~admin") {
+					t.Errorf("the line does not name the operator and the tenant: %s", line)
+				}
+			}
+			calls++
+		}
+		if calls < 100 {
+			t.Errorf("only %d calls were checked", calls)
+		}
+		chat.MustRequest(t, n, token, "GET /rooms?all=true", "", "Madang-Namespace: chat")
+		if lines := log.take(); lines != "" {
+			t.Errorf("a read at home is audited: %s", lines)
+		}
+	})
+}
+
+// needsIdentity reports whether the node identifies the caller of a route, and so refuses a malformed header.
+func needsIdentity(t *testing.T, n *testcluster.Node, method, path string) bool {
+	path = regexp.MustCompile(`\{\w+\}`).ReplaceAllString(path, "1")
+	return strings.Contains(chat.Request(t, n, "", method+" "+path, "", "Authorization: x").Body, "Bearer TOKEN")
+}
+
 func TestAuditLineHasTheRequestID(t *testing.T) {
 	t.Parallel()
 	sim.Always(t, func(t *testing.T) {
