@@ -44,6 +44,7 @@ func (a *App) joinCalls(o *Options) (err error) {
 		return err
 	}
 	rows = append(rows, namespaces.Rows()...)
+	rows = append(rows, rpc.About("auth", tenants.KeysRow(a.auth))...)
 	if o.Calls != nil {
 		rows = append(rows, o.Calls(a.calls, a.store)...)
 	}

@@ -240,7 +240,7 @@ var others = []string{
 	"room.clear",    // TestHiddenHistoryCannotBeRead checks its answer
 	"user.delete",
 	"namespace.get", "invitations.remove", "cluster.namespaces", "cluster.namespace.set",
-	"cluster.owners", "cluster.owners.take", "namespaces.put", "namespaces.usage", "holds.list",
+	"cluster.owners", "cluster.owners.take", "namespaces.put", "namespaces.usage", "holds.list", "service_keys.list",
 	"room.hold", "room.release", // Their reason is only in the audit log.
 	"retention.get", "retention.set", "retention.confirm", "retention.withdraw",
 	"files.quota", "user.avatar.remove", "room.avatar.remove", "viewers.report", "viewers.cheer",

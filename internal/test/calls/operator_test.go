@@ -83,3 +83,22 @@ func TestWhatTheOperatorMakesInATenantEndsWithTheRole(t *testing.T) {
 		})
 	}
 }
+
+func TestKeysAreListedWithoutSecrets(t *testing.T) {
+	inSaaS(t, 1, func(t *testing.T, s saas) {
+		const (
+			list  = "GET /service-keys"
+			ofAll = `{"name":"backend","namespace":"*","scopes":["send_as","users","rooms","read","namespaces"]}`
+			own   = `{"name":"own","namespace":"birch","scopes":["admin"]}`
+		)
+		s.expect(putBirch, `{}`)
+		s.expect("PUT /namespaces/oak", `{}`)
+		s.operator.expect(list, "", `{"keys":[`+ofAll+","+own+`]}`)
+		s.birchKey.expect(list, "", `{"keys":[`+own+`]}`)
+		s.byIssuer("birch/boss", "admin").expect(list, "", `{"keys":[`+own+`]}`)
+		s.byIssuer("oak/boss", "admin").expect(list, "", `{"keys":[]}`)
+		for _, c := range []caller{s.caller, s.as("ann"), s.byIssuer("birch/eve", "auditor"), s.asGuest()} {
+			c.expect(list, "", `"status":403`)
+		}
+	})
+}

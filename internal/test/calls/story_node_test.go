@@ -2,6 +2,7 @@ package calls
 
 import (
 	"encoding/base64"
+	"fmt"
 	"io"
 	"net/http"
 	"os"
@@ -66,13 +67,14 @@ func (s *story) backupDir() string { return filepath.Join(s.dir, "backup") }
 func (s *story) writeConfig(name string) string {
 	must(s.t, os.MkdirAll(s.backupDir(), 0o700))
 	anyPort := object{"bind": "127.0.0.1:0"}
+	keys := s.writeFile("service.keys", fmt.Sprintf("backend * send_as,users,rooms %064d", 0))
 	return s.writeFile("madang.yaml", string(encode(object{
 		"node": object{"name": "one", "data_dir": filepath.Join(s.dir, name)},
 		"listeners": object{
 			"mqtt": anyPort, "ops": anyPort,
 			"web": object{"bind": "127.0.0.1:0", "advertise": "wss://chat.example.com/mqtt"},
 		},
-		"auth":    object{"admins": []string{"admin", "shop/admin"}},
+		"auth":    object{"admins": []string{"admin", "shop/admin"}, "service_keys_file": keys},
 		"limits":  object{"disk_reserve": 0},
 		"backup":  object{"url": s.backupDir()},
 		"alerts":  object{"heartbeat_url": s.outside.url + "/heartbeat", "webhook": object{"allow_private": true}},

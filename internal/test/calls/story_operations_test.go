@@ -38,6 +38,7 @@ func (s *story) inspectNode() {
 		`{"namespace":"birch","max_users":50,"max_file_bytes":1000000000,"rules":{"edit_window":900}}`)
 	s.call("admin", "namespaces.usage", `{"namespace":"shop"}`)
 	s.call("admin", "namespaces.export", `{"namespace":"birch"}`)
+	s.call("admin", "service_keys.list", `{}`)
 	s.call("admin", "room.hold", `{"room":"club","reason":"Case 17"}`)
 	s.call("admin", "holds.list", `{}`)
 	s.refuse("forbidden", "admin", "room.delete", `{"room":"club"}`)

@@ -327,6 +327,7 @@ var elsewhere = map[string]string{
 	"PUT /namespaces/{namespace}":        "calls.TestTenantLearnsNothingOfAnother",
 	"GET /namespaces/{namespace}/usage":  "calls.TestTenantLearnsNothingOfAnother",
 	"GET /namespaces/{namespace}/export": "calls.TestTenantLearnsNothingOfAnother",
+	"GET /service-keys":                  "calls.TestKeysAreListedWithoutSecrets",
 
 	"DELETE /me/devices/{device}":           "package broker: TestDevices",
 	"DELETE /users/{user}/devices/{device}": "the same rule as DELETE /users/{user}/devices",

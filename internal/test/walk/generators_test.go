@@ -168,6 +168,7 @@ func init() {
 		"namespaces.put":    {weight: 3, by: admins, prepare: chooseUserLimit, then: recordUserLimit},
 		"namespaces.usage":  {params: "namespace", by: admins},
 		"namespaces.export": {params: "namespace", weight: 2, by: admins},
+		"service_keys.list": {by: admins},
 
 		// The support desk
 		"support.get":         {params: "desk"},

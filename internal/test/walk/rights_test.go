@@ -18,7 +18,7 @@ var openToOutsiders = map[string]string{
 var adminCalls = strings.Fields(`broadcast.post clients cluster.namespaces cluster.owners cluster.owners.take
 	imports.check imports.list namespace.set occupancy password.link register_token room.import room.put trace
 	retention.confirm retention.get retention.set retention.withdraw user.events webhooks webhooks.dead webhooks.retry
-	holds.list namespaces.export namespaces.put namespaces.usage room.hold room.release`)
+	holds.list namespaces.export namespaces.put namespaces.usage room.hold room.release service_keys.list`)
 
 // exclusion returns why a room is closed to the holder of a token, or "".
 func (s scene) exclusion(caller *item, room string) string {
