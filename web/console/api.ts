@@ -10,7 +10,14 @@ const writeTimeout = 35_000 // the node answers after 30 s at the latest
 
 export class Api {
   // The token may be a function, if it changes. onRefused is called when the node does not accept it.
-  constructor(private readonly base: string, private readonly token: Token, private readonly onRefused?: () => void) {}
+  constructor(
+    private readonly base: string, private readonly token: Token, private readonly onRefused?: () => void, private readonly tenant = '',
+  ) {}
+
+  // inTenant returns the calls of the same login in another namespace, which only the operator may make.
+  inTenant(tenant: string): Api {
+    return new Api(this.base, this.token, this.onRefused, tenant)
+  }
 
   async call<Name extends keyof HttpCalls>(name: Name, params: Input<HttpCalls[Name]['params']>): Promise<Result<Name>> {
     const request = requestOf(name, params)
@@ -38,7 +45,7 @@ export class Api {
 
   private async headers(): Promise<Record<string, string>> {
     const token = typeof this.token === 'string' ? this.token : await this.token()
-    return token ? { Authorization: `Bearer ${token}` } : {}
+    return { ...token && { Authorization: `Bearer ${token}` }, ...this.tenant && { 'Madang-Namespace': this.tenant } }
   }
 }
 

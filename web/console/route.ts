@@ -1,4 +1,4 @@
-// Addresses of the console, such as #/rooms/lobby?tab=members. All that selects a view is in the address, so it can be bookmarked.
+// Addresses of the console, such as #/rooms/lobby?ns=acme&tab=members. All that selects a view is in the address, so it can be bookmarked.
 import { useLayoutEffect, useState } from 'preact/hooks'
 
 export interface Route {

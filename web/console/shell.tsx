@@ -4,10 +4,12 @@ import { useLayoutEffect } from 'preact/hooks'
 import { useUi } from '../ui/context'
 import { Icon, IconButton, type IconName } from '../ui/icons'
 import { showChangePassword } from '../ui/password/change-password'
-import { useTexts } from './context'
+import { useConsole, useTexts } from './context'
 import { Page } from './parts/page'
-import { addressOf, useRoute, type Route } from './route'
+import { NamespaceChoice, TenantGate } from './parts/tenant'
+import { addressOf, type Route } from './route'
 import { Clients } from './screens/clients'
+import { Keys } from './screens/keys'
 import { Namespace, Namespaces } from './screens/namespaces'
 import { Reports } from './screens/reports'
 import { Room } from './screens/room'
@@ -30,17 +32,29 @@ const screens: Screen[] = [
   { name: 'users', icon: 'person', list: Users, item: User },
   { name: 'rooms', icon: 'bubble', list: Rooms, item: Room },
   { name: 'reports', icon: 'alert', list: Reports },
+  { name: 'keys', icon: 'key', list: Keys },
   { name: 'namespaces', icon: 'globe', list: Namespaces, item: Namespace, isOfCluster: true },
   { name: 'webhooks', icon: 'link', list: Webhooks, isOfCluster: true },
 ]
 
-export function Shell({ login, logOut }: { login: Login; logOut: () => Promise<boolean> }) {
+function screensOf(login: Login, route: Route): { allowed: Screen[]; open: Screen } {
+  const allowed = screens.filter(screen => login.mayOperate || !screen.isOfCluster)
+  return { allowed, open: allowed.find(screen => screen.name === route.screen) ?? allowed[0] ?? clients }
+}
+
+// tenantOf returns the namespace of the open screen, unless that is the admin's own.
+export function tenantOf(login: Login, route: Route): string | undefined {
+  const { ns } = route.query
+  return screensOf(login, route).open.isOfCluster || ns === login.namespace ? undefined : ns
+}
+
+export function Shell({ login, route, logOut }: { login: Login; route: Route; logOut: () => Promise<boolean> }) {
   const t = useTexts()
   const ui = useUi()
   const { overlay } = ui
-  const route = useRoute()
-  const allowed = screens.filter(screen => login.mayOperate || !screen.isOfCluster)
-  const open = allowed.find(screen => screen.name === route.screen) ?? allowed[0] ?? clients
+  const { tenant } = useConsole()
+  const { allowed, open } = screensOf(login, route)
+  const kept = login.mayOperate ? { ns: route.query['ns'] } : {}
   const View = route.id && open.item ? open.item : open.list
   const place = `${open.name}/${route.id}`
   useLayoutEffect(() => {
@@ -61,11 +75,17 @@ export function Shell({ login, logOut }: { login: Login; logOut: () => Promise<b
   const menu = (
     <nav class="screens" aria-label={t.console}>
       {allowed.map(screen => (
-        <a key={screen.name} href={addressOf(screen.name)} aria-current={screen === open ? 'page' : undefined}>
+        <a key={screen.name} href={addressOf(screen.name, '', kept)} aria-current={screen === open ? 'page' : undefined}>
           <Icon name={screen.icon} />{t.screens[screen.name]}
         </a>
       ))}
     </nav>
   )
-  return <Page name={t.console} account={account} menu={menu}><View key={place} route={{ ...route, screen: open.name }} /></Page>
+  const view = <View key={place} route={{ ...route, screen: open.name }} />
+  return (
+    <Page name={t.console} account={account} menu={menu}>
+      {login.mayOperate && !open.isOfCluster && <NamespaceChoice home={login} screen={open.name} />}
+      {tenant ? <TenantGate key={tenant} home={login} tenant={tenant}>{view}</TenantGate> : view}
+    </Page>
+  )
 }

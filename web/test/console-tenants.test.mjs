@@ -1,9 +1,13 @@
 // The console's screens for namespaces and holds.
 import assert from 'node:assert/strict'
+import { spawnSync } from 'node:child_process'
+import { appendFile, mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { logIn as getLogin, request } from '@madang/chat'
 import { act, button, call, link, logIn, openConsoles, post } from './admin.mjs'
-import { start } from './madang.mjs'
+import { binary, start } from './madang.mjs'
 import { checkAccess, elsewhere } from './people.mjs'
 import { screenshot } from './support.mjs'
 import { shows } from './until.mjs'
@@ -90,6 +94,9 @@ test('a thousand namespaces have pages and a search, without a request for each'
   await page.getByRole('searchbox').fill('1999')
   await shows(names, ['t1999'])
   assert.deepEqual([...paths], ['/api/v1/cluster/namespaces'])
+  await link(page, 'Rooms').click()
+  await page.getByLabel('Another namespace').focus()
+  await shows(() => page.locator('datalist [value^=t1]').count(), 1000)
 })
 
 test('the admin of another namespace does not see the namespaces', async (t) => {
@@ -97,6 +104,7 @@ test('the admin of another namespace does not see the namespaces', async (t) => 
   await logIn(page, 'shop/admin')
   await page.getByRole('heading', { name: 'Clients' }).waitFor()
   assert.equal(await link(page, 'Namespaces').count(), 0)
+  assert.equal(await page.getByLabel('Another namespace').count(), 0)
 })
 
 test('an admin puts a room on hold, sees the deletion that waits for it, and lifts the hold', async (t) => {
@@ -124,4 +132,99 @@ test('an admin puts a room on hold, sees the deletion that waits for it, and lif
   await button(page, 'Delete room').waitFor()
   await link(page, 'Audit').click()
   await shows(async () => (await page.locator('tbody b').allTextContents()).filter((text) => /hold/.test(text)), ['Lifted the hold', 'Put the room on hold'])
+})
+
+test('the operator works in a new tenant of a node without --dev', async (t) => {
+  const dir = await mkdtemp(join(tmpdir(), 'madang-tenant-'))
+  t.after(() => rm(dir, { recursive: true }))
+  const madang = (...args) => spawnSync(binary, args, { encoding: 'utf8' }).output.join('')
+  const [, password] = /password: (\w+)/.exec(madang('init', '--dir', dir))
+  const addKey = async (name, namespace) => {
+    const printed = madang('token', 'service', name, '--namespace', namespace, '--scope', 'rooms,send_as')
+    const [line, hash] = new RegExp(`${name} .* ([0-9a-f]{64})`).exec(printed)
+    await appendFile(join(dir, 'service.keys'), `${line}\n`)
+    return { key: /mdk_[\w-]+/.exec(printed)[0], hash }
+  }
+  const [backend] = [await addKey('backend', '*'), await addKey('birchbot', 'birch'), await addKey('oakbot', 'oak')]
+  const files = [`auth.users_file=${dir}/users`, `auth.service_keys_file=${dir}/service.keys`]
+  const server = await start({ dev: false, set: [...files, 'auth.admins=admin', 'listeners.web.pages=true'] })
+  t.after(() => server.stop())
+  const send = async (token, method, path, body, headers) => {
+    const all = { Authorization: `Bearer ${token}`, 'Content-Type': 'application/json', ...headers }
+    const answer = await fetch(`${server.url}/api/v1${path}`, { method, headers: all, body: JSON.stringify(body) })
+    assert.ok(answer.ok, await answer.clone().text())
+    return answer.json()
+  }
+  const { token } = await getLogin(server.url, 'admin', password)
+  await send(token, 'POST', '/rooms', { room: 'staff' })
+
+  const page = await browser.visit(t, `${server.url}/console/#/rooms`)
+  await page.getByLabel('User name').fill('admin')
+  await page.getByLabel('Password', { exact: true }).fill(password)
+  await page.keyboard.press('Enter')
+  const choose = async (name) => {
+    await page.getByLabel('Another namespace').fill(name)
+    await button(page, 'Switch').click()
+  }
+  const rooms = () => page.locator('tbody a').allTextContents()
+  await shows(rooms, ['staff'])
+  await choose('birch')
+  await page.getByText('no namespace with this name').waitFor()
+  await look(page, 'tenant-unknown')
+
+  const inBirch = { 'Madang-Namespace': 'birch' }
+  await send(token, 'PUT', '/namespaces/birch', {})
+  await send(token, 'POST', '/users', { user: 'bob' }, inBirch)
+  await send(backend.key, 'PUT', '/rooms/visit', { members: [{ user: 'ann' }] }, inBirch)
+  const { seq } = await send(backend.key, 'POST', '/rooms/visit/messages', { data: { text: 'See you at nine' } }, inBirch)
+  await shows(rooms, ['visit'])
+  await look(page, 'tenant-rooms')
+  await link(page, 'visit').click()
+  await page.getByText('See you at nine').waitFor()
+  await act(page, 'Put on hold')
+  await page.reload()
+  await button(page, 'Lift hold').click()
+  assert.deepEqual((await send(token, 'GET', '/holds', undefined, inBirch)).rooms, ['visit'])
+
+  // The same room id in another namespace inherits neither the open question nor the messages.
+  await page.goto(`${server.url}/console/#/rooms/visit`)
+  await page.getByRole('dialog').waitFor({ state: 'detached' })
+  await shows(() => page.locator('.namespace-choice b').textContent(), 'chat')
+  assert.equal(await page.getByText('See you at nine').count(), 0)
+  await page.goBack()
+  await page.getByText('See you at nine').waitFor()
+
+  await link(page.locator('.screens'), 'Users').click()
+  await button(page, 'Invite').click()
+  await shows(() => page.locator('.room-choice bdi').allTextContents(), ['visit'])
+  await button(page, 'Cancel').click()
+  await link(page, 'bob').click()
+  await page.getByLabel('Room of the message').fill('visit')
+  await page.getByLabel('Number of the message').fill(String(seq))
+  await button(page, 'Explain').click()
+  await page.getByRole('region', { name: 'Did a message arrive?' }).getByText('Not a member', { exact: true }).waitFor()
+  await look(page, 'tenant-user')
+  assert.match(server.log, /^(?=.*message\.delivery)(?=.*chat\/admin)(?=.*birch\/svc~admin)/m)
+
+  await link(page, 'API keys').click()
+  const keys = () => page.locator('tbody b').allTextContents()
+  await shows(keys, ['backend', 'birchbot'])
+  await page.getByText('madang token service NAME --namespace birch').waitFor()
+  await look(page, 'keys')
+  await link(page, 'All namespaces').click()
+  await shows(async () => (await keys()).slice(-3), ['backend', 'birchbot', 'oakbot'])
+  assert.doesNotMatch(await page.content(), new RegExp(`mdk_|${backend.hash}`))
+  await button(page, '한국어').click()
+  await look(page, 'keys-ko')
+  await button(page, 'English').click()
+
+  await link(page, 'Namespaces').click()
+  await link(page, 'birch').click()
+  await link(page, 'Show rooms').click()
+  await shows(rooms, ['visit'])
+  await send(token, 'PUT', '/namespaces/birch', { suspended: true })
+  await page.getByText('This namespace is suspended').waitFor()
+  assert.deepEqual(await rooms(), [])
+  await link(page, 'Back to the default').click()
+  await shows(rooms, ['staff'])
 })

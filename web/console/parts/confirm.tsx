@@ -1,6 +1,7 @@
 // The dialog that asks before an action, runs it, and shows why it failed.
 import { useSignal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
+import { useLayoutEffect, useRef } from 'preact/hooks'
 import { useOverlay } from '../../ui/context'
 import { read } from '../../ui/form'
 import { useConsole, useTexts } from '../context'
@@ -28,7 +29,10 @@ export interface Question {
 export function useConfirm(): (question: Question) => void {
   const overlay = useOverlay()
   const { polls } = useConsole()
+  const isGone = useRef(false)
+  useLayoutEffect(() => () => { isGone.current = true }, [])
   return question => {
+    if (isGone.current) return // the question would appear over another screen or namespace
     const run = async (answers: Answers) => {
       await question.run(answers).finally(polls.reload)
       overlay.toast(() => question.done)

@@ -1,8 +1,8 @@
 // Users and rooms as links to their screens.
-import { useTexts } from '../context'
-import { addressOf } from '../route'
+import { useAddressOf, useTexts } from '../context'
 
 export function UserLink({ user, name }: { user: string; name?: string | undefined }) {
+  const addressOf = useAddressOf()
   const t = useTexts()
   if (user === 'deleted~') return <span class="soft">{t.deletedUser}</span>
   return (
@@ -14,5 +14,6 @@ export function UserLink({ user, name }: { user: string; name?: string | undefin
 }
 
 export function RoomLink({ room }: { room: string }) {
+  const addressOf = useAddressOf()
   return <a href={addressOf('rooms', room)}>{room}</a>
 }

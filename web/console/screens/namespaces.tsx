@@ -112,6 +112,12 @@ export function Namespace({ route: { id: namespace } }: { route: Route }) {
   return (
     <>
       <Head title={namespace} about={about} back={[addressOf('namespaces'), t.screens.namespaces]}>
+        {usage &&
+          (['rooms', 'users'] as const).map(screen => (
+            <a key={screen} class="button" href={addressOf(screen, '', { ns: namespace === own ? '' : namespace })}>
+              {t.namespaces.show[screen]}
+            </a>
+          ))}
         {usage && namespace !== own && <Actions usage={usage} />}
       </Head>
       <Loaded poll={poll}>{data => <Usage usage={data} />}</Loaded>

@@ -2,12 +2,12 @@
 import { hasCode, type RoomInfo } from '@madang/chat/api'
 import { Avatar } from '../../ui/avatar'
 import { Icon } from '../../ui/icons'
-import { useConsole, useTexts } from '../context'
+import { useAddressOf, useConsole, useTexts } from '../context'
 import { duration } from '../format'
 import { Action, Badge, Head } from '../parts/card'
 import { useConfirm } from '../parts/confirm'
 import { Tabs } from '../parts/controls'
-import { addressOf, oneOf, type Route } from '../route'
+import { oneOf, type Route } from '../route'
 import { usePoll } from '../use-poll'
 import { useModeration } from './moderation'
 import { Audit } from './room-audit'
@@ -20,6 +20,7 @@ const tabs = ['messages', 'members', 'muted', 'banned', 'audit'] as const
 export function Room({ route }: { route: Route }) {
   const t = useTexts()
   const { api } = useConsole()
+  const addressOf = useAddressOf()
   const room = route.id
   const tab = oneOf(tabs, route.query['tab'])
   const info = usePoll(() => api.call('room.get', { room }), []).data.value
@@ -58,6 +59,7 @@ function About({ info }: { info: RoomInfo }) {
 function Actions({ info: { room, frozen, hold, slow_mode: slowMode } }: { info: RoomInfo }) {
   const t = useTexts()
   const { api, namespace } = useConsole()
+  const addressOf = useAddressOf()
   const confirm = useConfirm()
   const moderation = useModeration(room)
   const freeze = moderation.freeze(frozen ? 'unfreeze' : 'freeze')

@@ -3,11 +3,11 @@ import { hasCode, type Profile } from '@madang/chat/api'
 import { Avatar } from '../../ui/avatar'
 import { Icon } from '../../ui/icons'
 import type { Api } from '../api'
-import { useConsole, useTexts } from '../context'
+import { useAddressOf, useConsole, useTexts } from '../context'
 import { Action, Badge, Head } from '../parts/card'
 import { useConfirm, type Question } from '../parts/confirm'
 import { RoomLink } from '../parts/names'
-import { addressOf, type Route } from '../route'
+import type { Route } from '../route'
 import { usePoll } from '../use-poll'
 import { Trace } from './trace'
 import { Access } from './user-access'
@@ -37,12 +37,10 @@ export async function hasLoggedIn(api: Api, user: string): Promise<boolean> {
   }
 }
 
-// typedAddress leads to an id that may be a typo. Any other link comes from a record, which proves that its user exists.
-export const typedAddress = (user: string): string => addressOf('users', user, { typed: '1' })
-
 export function User({ route }: { route: Route }) {
   const t = useTexts()
   const { api } = useConsole()
+  const addressOf = useAddressOf()
   const user = route.id
   const isTyped = Boolean(route.query['typed'])
   const { profile, exists } = usePoll(async () => {

@@ -2,23 +2,26 @@
 import type { Profile } from '@madang/chat/api'
 import { Avatar } from '../../ui/avatar'
 import { useOverlay } from '../../ui/context'
-import { useConsole, useTexts } from '../context'
+import { useAddressOf, useConsole, useTexts } from '../context'
 import { moment } from '../format'
 import { Badge, Empty, Head, Loaded } from '../parts/card'
 import { Pager, Search, usePages } from '../parts/controls'
 import { UserLink } from '../parts/names'
 import { Table, type Column } from '../parts/table'
-import { addressOf, changed, type Route } from '../route'
+import { changed, type Route } from '../route'
 import { usePoll } from '../use-poll'
-import { hasLoggedIn, typedAddress } from './user'
+import { hasLoggedIn } from './user'
 import { Invite } from './user-links'
 
 export function Users({ route }: { route: Route }) {
   const t = useTexts()
   const { api } = useConsole()
+  const addressOf = useAddressOf()
   const q = route.query['q']
   const pages = usePages<string>(q)
   const poll = usePoll(() => api.call('user.search', { q, after: pages.cursor, limit: 50 }), [q, pages.cursor])
+  // typedAddress leads to an id that may be a typo. Any other link comes from a record, which proves that its user exists.
+  const typedAddress = (user: string) => addressOf('users', user, { typed: '1' })
   const overlay = useOverlay()
   // An exact id wins over another spelling or a display name. Several matches stay in the list.
   const open = (typed: string) => void overlay.attempt(async () => {

@@ -41,7 +41,7 @@ export const en = {
   otherLanguage: '한국어',
   console: 'Console',
   readOnly: 'Read-only',
-  screens: { status: 'Status', clients: 'Clients', users: 'Users', rooms: 'Rooms', reports: 'Reports', namespaces: 'Namespaces', webhooks: 'Webhooks' },
+  screens: { status: 'Status', clients: 'Clients', users: 'Users', rooms: 'Rooms', reports: 'Reports', keys: 'API keys', namespaces: 'Namespaces', webhooks: 'Webhooks' },
 
   actions: 'Actions',
   cancel: 'Cancel',
@@ -423,8 +423,29 @@ export const en = {
     },
   },
 
+  keys: {
+    about: 'The keys with which backends call this node. Their secrets cannot be looked up.',
+    name: 'Name',
+    scopes: 'Scopes',
+    ofAll: 'All (*)',
+    tabs: { here: 'This namespace', all: 'All namespaces' },
+    none: 'No API keys',
+    add: 'Add a key',
+    howToAdd: 'This command prints the key and a line with its hash. The operator adds that line to auth.service_keys_file on every node.',
+    revoke: 'Revoke a key',
+    howToRevoke: 'The operator removes its line from that file on every node. A node reloads the file within 30 s, or on SIGHUP.',
+  },
+
   namespaces: {
     name: 'Namespace',
+    other: 'Another namespace',
+    switch: 'Switch',
+    toDefault: 'Back to the default',
+    isSuspended: 'This namespace is suspended. Resume it to see its data.',
+    isUnknown: 'This cluster has no namespace with this name.',
+    showUsage: 'Show usage and actions',
+    showAll: 'Show all namespaces',
+    show: { rooms: 'Show rooms', users: 'Show users' },
     about: 'Each namespace has its own users and rooms.',
     state: 'State',
     states: { served: 'Active', suspended: 'Suspended', paused: 'Paused', moved: 'Moved', deleted: 'Deleted' },

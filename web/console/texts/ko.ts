@@ -8,7 +8,7 @@ export const ko: Texts = {
   otherLanguage: 'English',
   console: '콘솔',
   readOnly: '읽기 전용',
-  screens: { status: '상태', clients: '클라이언트', users: '사용자', rooms: '채팅방', reports: '신고', namespaces: '네임스페이스', webhooks: '웹훅' },
+  screens: { status: '상태', clients: '클라이언트', users: '사용자', rooms: '채팅방', reports: '신고', keys: 'API 키', namespaces: '네임스페이스', webhooks: '웹훅' },
 
   actions: '작업',
   cancel: '취소',
@@ -412,8 +412,29 @@ export const ko: Texts = {
     },
   },
 
+  keys: {
+    about: '백엔드가 이 노드를 호출할 때 쓰는 키입니다. 비밀 값은 조회할 수 없습니다.',
+    name: '이름',
+    scopes: '권한 범위',
+    ofAll: '전체 (*)',
+    tabs: { here: '이 네임스페이스', all: '모든 네임스페이스' },
+    none: 'API 키가 없습니다',
+    add: '키 추가',
+    howToAdd: '이 명령은 키와 그 해시가 담긴 줄을 출력합니다. 서버 운영자가 그 줄을 모든 노드의 auth.service_keys_file에 추가합니다.',
+    revoke: '키 폐기',
+    howToRevoke: '서버 운영자가 모든 노드의 파일에서 해당 줄을 지웁니다. 노드는 30초 안에, 또는 SIGHUP을 받으면 파일을 다시 읽습니다.',
+  },
+
   namespaces: {
     name: '네임스페이스',
+    other: '다른 네임스페이스',
+    switch: '전환',
+    toDefault: '기본으로 돌아가기',
+    isSuspended: '정지된 네임스페이스입니다. 데이터를 보려면 재개하세요.',
+    isUnknown: '이 클러스터에는 이 이름의 네임스페이스가 없습니다.',
+    showUsage: '사용량과 작업 보기',
+    showAll: '모든 네임스페이스 보기',
+    show: { rooms: '채팅방 보기', users: '사용자 보기' },
     about: '네임스페이스마다 사용자와 채팅방이 따로 있습니다.',
     state: '상태',
     states: { served: '사용 중', suspended: '정지됨', paused: '일시 중지', moved: '이동됨', deleted: '삭제됨' },
