@@ -1,7 +1,6 @@
 package storage
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/madang-chat/madang/internal/text"
@@ -11,7 +10,7 @@ import (
 // In a quiet room, a user who joins, leaves or gets a role causes no entry, no notification and no row for the other
 // members. Mutes and bans keep their entries, which have their reasons.
 
-// FeedMember is the Event of such a change. Its Data has the form of the entry, without numbers, names and reason.
+// FeedMember is the Event of such a change. Its Data has the form of the entry, without display name and reason.
 const FeedMember = "member"
 
 // pushMemberChange appends the system entry for a change of members. A quiet room only takes a position for the audit
@@ -21,13 +20,14 @@ func (t *tx) pushMemberChange(d *draft, by command.Actor, role Role, tail []byte
 		return t.push(d, TypeSystem, by, "", role, tail, 0)
 	}
 	t.meta.Pos++
+	e := &Entry{Type: TypeSystem, User: by.User, Seq: d.head.Seq, N: d.head.N, Pos: t.meta.Pos, TS: t.now}
 	if t.feed.On {
-		event := fmt.Appendf(nil, `{"room":"%s","ts":%d,"type":"system"%s%s}`,
-			d.key.Room, t.now, appendFrom(nil, command.Actor{User: by.User}, "", ""), tail)
-		event = text.WithMember(event, "data", text.WithMember(text.Member(event, "data"), "reason", nil))
-		t.appendFeed(FeedItem{Room: d.key, At: t.now, Event: FeedMember, Data: event})
+		event := appendJSON(nil, d.key, e, command.Actor{User: by.User}, "", tail)
+		data := text.WithMember(text.Member(event, "data"), "reason", nil)
+		data = slices.Concat(data[:len(data)-1], []byte(`,"quiet":true}`))
+		t.appendFeed(FeedItem{Room: d.key, At: t.now, Event: FeedMember, Data: text.WithMember(event, "data", data)})
 	}
-	return &Entry{Seq: d.head.Seq, Pos: t.meta.Pos, TS: t.now}
+	return e
 }
 
 // arriving returns a new member whose Since is the result of pushMemberChange.

@@ -40,7 +40,7 @@ func TestManyMembersInOneCall(t *testing.T) {
 		admin.expect("PATCH /users/gone", `{"disabled":true}`)
 		var long []string
 		for i := range 997 {
-			long = append(long, fmt.Sprintf("%064d", i))
+			long = append(long, fmt.Sprintf("%060d", i))
 		}
 		all := withUsers(append(long, "troll", "gone", "no one")...)
 		refusals := []string{`"user":"troll","code":"conflict"`, "lift the ban", `"user":"gone"`, `"user":"no one"`}
@@ -67,8 +67,8 @@ func TestQuietRoomTellsOnlyTheAuditLogAndWebhooks(t *testing.T) {
 		admin := caller{t: t, node: n}.as("admin")
 		admin.buildGuild("ann", "cat")
 		admin.expect("POST /rooms/news/messages", `{"data":{"text":"before"}}`)
-		ann := admin.listen("ann", "chat/me/rooms", "chat/me/inbox/#", "chat/rooms/+/msg/#")
-		bob := admin.listen("bob", "chat/me/inbox/#", "chat/rooms/+/msg/#")
+		ann := admin.listen("ann", "chat/me/rooms", "chat/users/ann/inbox", "chat/rooms/+/msg/#")
+		bob := admin.listen("bob", "chat/users/bob/inbox", "chat/rooms/+/msg/#")
 		revision := n.Store().Revision()
 
 		admin.expect("POST /rooms/guild/invite", `{"user":"bob","reason":"paid"}`, `"changed":true`)
@@ -136,7 +136,7 @@ func TestMentionOfTheWholeRoom(t *testing.T) {
 		}
 		ann.expect("POST /rooms/news/messages", edit(`,"mentions":["bob"]`))
 		mod.expect("GET /rooms", "", `!"mentions"`)
-		ann.expect("POST /rooms/news/messages", edit(`,"mentions":["all~"]`), code("forbidden"), "an edit cannot")
+		ann.expect("POST /rooms/news/messages", edit(`,"mentions":["all~"]`), code("forbidden"), "An edit cannot")
 		ann.expect("POST /rooms/news/messages", `{"thread":1,"data":"x","mentions":["all~"]}`, code("bad_payload"), "thread")
 		ann.expect("POST /rooms/news/messages", `{"data":"x","ttl":5,"mentions":["all~"]}`)
 		mod.expect("GET /rooms", "", `"mentions":1`)
@@ -152,7 +152,7 @@ func TestMentionOfTheWholeRoom(t *testing.T) {
 		admin.as("u5").expect("GET /rooms", "", `"mentions":2`, `"badge":2`)
 
 		admin.expect("PUT /rooms/live", `{"kind":"public"}`)
-		ann.expect("POST /rooms/live/messages", toAll, code("forbidden"), "only members")
+		ann.expect("POST /rooms/live/messages", toAll, code("forbidden"), "Only members")
 	})
 }
 
@@ -192,7 +192,7 @@ func TestWebhooksHearOfEveryMentionedMember(t *testing.T) {
 	t.Parallel()
 	sim.Always(t, func(t *testing.T) {
 		hook, take := offlineHook(t)
-		n := testcluster.Start(t, testcluster.Options{File: hook})
+		n := testcluster.Start(t, testcluster.Options{File: writePushFile(t, hook)})
 		fed(t, n)
 		admin := caller{t: t, node: n}.as("admin")
 		admin.buildGuild(users(0, 1000)...)

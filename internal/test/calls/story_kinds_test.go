@@ -124,6 +124,8 @@ func (s *story) madeKinds() kinds {
 		made.add("webhook", name)
 		if _, word, _ := strings.Cut(name, "."); field(event, "data", "type") == nil {
 			made.add("feed item", word)
+		} else if field(event, "data", "data", "quiet") != nil {
+			made.add("feed item", "member")
 		}
 	}
 	return made

@@ -161,6 +161,8 @@ func (s *story) moderate() {
 	s.call("ann", "mod.slow", `{"room":"club","seconds":30}`)
 	s.call("ann", "mod.slow", `{"room":"club","seconds":0}`)
 	rules := s.post("ann", "club", `"data":{"text":"No advertisements, please"}`)
+	s.call("admin", "message.annotate", `{"room":"club","seq":%d,"if_ver":%[1]d,
+		"annotations":{"link":{"url":"https://club.example/rules","title":"The rules of the club"}}}`, rules)
 	s.call("ann", "mod.pin", `{"room":"club","seq":%d}`, rules)
 	s.call("ann", "mod.pin", `{"room":"club","seq":%d,"on":false}`, rules)
 	s.call("ann", "mod.announce", `{"room":"club","text":"The tournament begins at noon"}`)
@@ -219,11 +221,7 @@ func (s *story) runCommunity() {
 	s.call("admin", "room.put", `{"room":"guild","name":"The Guild","quiet":true}`)
 	s.call("admin", "room.put", `{"room":"guild-raids","name":"Raids","parent":"guild"}`)
 	s.call("admin", "room.invite", `{"room":"guild","users":["cat","dan","no one"]}`)
-	plan := s.post("dan", "guild-raids", `"data":{"text":"@all https://guild.example/friday"},"mentions":["all~"]`)
-	s.call("admin", "message.annotate", `{"room":"guild-raids","seq":%d,"if_ver":%[1]d,
-		"annotations":{"link":{"url":"https://guild.example/friday","title":"The raid on Friday"}}}`, plan)
-	s.wait(time.Second)
-	s.call("cat", "history", `{"room":"guild-raids"}`)
+	s.post("dan", "guild-raids", `"data":{"text":"@all on Friday"},"mentions":["all~"]`)
 	s.call("admin", "room.delete", `{"room":"guild-raids"}`)
 	s.call("admin", "room.delete", `{"room":"guild"}`)
 }
