@@ -130,6 +130,7 @@ ROUTES = {
     "room.set": ["PATCH","/rooms/{room}"],
     "rooms.list": ["GET","/rooms","limit","after","sort","public","q","all","consistency"],
     "search": ["GET","/search","q","room","desk","from","from_ts","until_ts","limit","cursor","children","consistency"],
+    "service_keys.list": ["GET","/service-keys"],
     "settings.get": ["GET","/me/settings","consistency"],
     "settings.set": ["PATCH","/me/settings"],
     "signal": ["POST","/users/{user}/signal"],
@@ -233,6 +234,7 @@ IDEMPOTENT_CALLS = {
     "room.set",
     "rooms.list",
     "search",
+    "service_keys.list",
     "settings.get",
     "settings.set",
     "state.get",
@@ -722,6 +724,8 @@ class HttpCalls(Caller):
     async def call(self, call: Literal["rooms.list"], /, *, limit: int | None = None, after: str | None = None, sort: str | None = None, public: bool | None = None, q: str | None = None, all: bool | None = None, consistency: str | None = None) -> RoomsPage: ...
     @overload
     async def call(self, call: Literal["search"], /, *, q: str | None = None, room: str | None = None, desk: bool | None = None, from_: str | None = None, from_ts: int | None = None, until_ts: int | None = None, limit: int | None = None, cursor: str | None = None, children: bool | None = None, consistency: str | None = None) -> Found: ...
+    @overload
+    async def call(self, call: Literal["service_keys.list"], /) -> ServiceKeys: ...
     @overload
     async def call(self, call: Literal["settings.get"], /, *, consistency: str | None = None) -> Settings: ...
     @overload

@@ -88,7 +88,7 @@ Broadcast = TypedDict("Broadcast", {
     "collapse_key": NotRequired[str],  # of one writer's messages with the same key, only the newest counts
     "encoding": NotRequired[str],  # data has bytes that are not UTF-8, in base64
     "if_ver": NotRequired[int],  # as the writer sent it; it has no effect on a message
-    "mentions": NotRequired[list[str]],  # users that the message names
+    "mentions": NotRequired[list[Any]],  # users that the message names; all~ is the whole room
     "meta": NotRequired[Any],  # JSON object of the app
     "reply_to": NotRequired[int],  # seq of the message to which this one replies
     "target": NotRequired[int],  # seq of the message that this entry changes
@@ -263,6 +263,7 @@ Entry = TypedDict("Entry", {
     "seq": int,  # number of the entry in the room
     "ts": int,  # when the broker stored it, in ms since the epoch
     "type": str,  # text, edit, delete, reaction, system, or a type of your app
+    "annotations": NotRequired[dict[str, Any]],  # what your backend has attached; only in pages and searches
     "answers": NotRequired[EntryAnswers],  # the replies in the thread of this message; only in the views chat and timeline, and in the list of threads
     "cid": NotRequired[str],  # the writer's id of the message; a message that is sent again with it is stored once
     "collapse_key": NotRequired[str],  # of one writer's messages with the same key, only the newest counts
@@ -272,7 +273,7 @@ Entry = TypedDict("Entry", {
     "end": NotRequired[str],  # how a stream has ended
     "files": NotRequired[list[EntryFilesItem]],  # the files of the message, as their uploads returned them
     "if_ver": NotRequired[int],  # as the writer sent it; it has no effect on a message
-    "mentions": NotRequired[list[str]],  # users that the message names
+    "mentions": NotRequired[list[Any]],  # users that the message names; all~ is the whole room
     "meta": NotRequired[Any],  # JSON object of the app
     "mine": NotRequired[list[str]],  # emoji that you chose; only in pages and searches
     "open": NotRequired[bool],  # the message is a stream, whose text follows in an edit
@@ -1401,6 +1402,16 @@ RoomAccess = TypedDict("RoomAccess", {
     "read": AccessVerdict,  # whether the user may read the room
     "write": AccessVerdict,  # whether the user may send a message to it
     "role": NotRequired[str],  # role of the member; absent for a user who is not a member
+})
+
+ServiceKey = TypedDict("ServiceKey", {
+    "name": str,  # the key acts as svc~NAME; several keys can have the same name
+    "namespace": str,  # namespace of the key; * = all
+    "scopes": list[str],  # what the key may do
+})
+
+ServiceKeys = TypedDict("ServiceKeys", {
+    "keys": list[ServiceKey],  # in the order of the file
 })
 
 DeskInfo = TypedDict("DeskInfo", {

@@ -1424,7 +1424,7 @@ export interface HttpCalls {
       files?: string[]
       /** refused when sent; only messages of releases up to 0.8.0 have it */
       if_ver?: number
-      /** up to 50 users that the message names; an edit replaces them if it has this key */
+      /** up to 50 users, or all~ for everybody; an edit replaces them if it has this key */
       mentions?: string[]
       /** up to 4 KiB for your app; an edit replaces it if it has this key */
       meta?: {
@@ -2030,7 +2030,7 @@ export interface HttpCalls {
       files?: string[]
       /** refused when sent; only messages of releases up to 0.8.0 have it */
       if_ver?: number
-      /** up to 50 users that the message names; an edit replaces them if it has this key */
+      /** up to 50 users, or all~ for everybody; an edit replaces them if it has this key */
       mentions?: string[]
       /** up to 4 KiB for your app; an edit replaces it if it has this key */
       meta?: {
@@ -2886,6 +2886,11 @@ export interface HttpCalls {
     }
     result: Found
   }
+  /** List the API keys without their secrets, as an admin */
+  'service_keys.list': {
+    params: {}
+    result: ServiceKeys
+  }
   /** Get your private settings */
   'settings.get': {
     params: {
@@ -3256,7 +3261,7 @@ export interface Envelope {
   files?: string[]
   /** refused when sent; only messages of releases up to 0.8.0 have it */
   if_ver?: number
-  /** up to 50 users that the message names; an edit replaces them if it has this key */
+  /** up to 50 users, or all~ for everybody; an edit replaces them if it has this key */
   mentions?: string[]
   /** up to 4 KiB for your app; an edit replaces it if it has this key */
   meta?: {
@@ -4575,6 +4580,11 @@ export interface RoomAccess {
   write: AccessVerdict
 }
 
+export interface ServiceKeys {
+  /** in the order of the file */
+  keys: ServiceKey[]
+}
+
 export interface DeskInfo {
   /** colour of the panel; empty if no admin has set one */
   color: string
@@ -4661,11 +4671,11 @@ export interface Broadcast {
   /** as the writer sent it; it has no effect on a message */
   if_ver?: number
   /**
-   * users that the message names
+   * users that the message names; all~ is the whole room
    *
    * @maxItems 50
    */
-  mentions?: string[]
+  mentions?: ((string & {}) | 'all~')[]
   /** JSON object of the app */
   meta?: any
   /** number of the message among the messages of the room; other entries have that of the message before them */
@@ -4795,6 +4805,10 @@ export interface UploadedFile {
 
 /** An entry of a room's log: a message, or a change of one (edit, delete, reaction), or an event of the room (system). */
 export interface Message {
+  /** what your backend has attached; only in pages and searches */
+  annotations?: {
+    [k: string]: any
+  }
   /** the replies in the thread of this message; only in the views chat and timeline, and in the list of threads */
   answers?: {
     /** number of replies */
@@ -4864,11 +4878,11 @@ export interface Message {
   /** as the writer sent it; it has no effect on a message */
   if_ver?: number
   /**
-   * users that the message names
+   * users that the message names; all~ is the whole room
    *
    * @maxItems 50
    */
-  mentions?: string[]
+  mentions?: ((string & {}) | 'all~')[]
   /** JSON object of the app */
   meta?: any
   /** emoji that you chose; only in pages and searches */
@@ -5527,6 +5541,15 @@ export interface AccessVerdict {
   detail?: string
   /** when the refusal ends, in ms since the epoch; absent if it has no known end */
   until?: number
+}
+
+export interface ServiceKey {
+  /** the key acts as svc~NAME; several keys can have the same name */
+  name: string
+  /** namespace of the key; * = all */
+  namespace: string
+  /** what the key may do */
+  scopes: string[]
 }
 
 export interface UserEvent {

@@ -785,7 +785,7 @@ final class Broadcast {
       collapseKey: j.optional(j.read<String>, fields['collapse_key']),
       encoding: j.optional(j.read<String>, fields['encoding']),
       ifVer: j.optional(j.read<int>, fields['if_ver']),
-      mentions: j.optional(j.listOf(j.read<String>), fields['mentions']),
+      mentions: j.optional(j.listOf(j.read<Object?>), fields['mentions']),
       meta: fields['meta'],
       replyTo: j.optional(j.read<int>, fields['reply_to']),
       target: j.optional(j.read<int>, fields['target']),
@@ -814,8 +814,8 @@ final class Broadcast {
   final String? encoding;
   /// as the writer sent it; it has no effect on a message
   final int? ifVer;
-  /// users that the message names
-  final List<String>? mentions;
+  /// users that the message names; all~ is the whole room
+  final List<Object?>? mentions;
   /// JSON object of the app
   final Object? meta;
   /// seq of the message to which this one replies
@@ -1392,7 +1392,7 @@ final class EntryFilesItem {
 }
 
 final class Entry {
-  const Entry({this.data, this.from = const Sender(), this.n = 0, this.room = '', this.seq = 0, this.ts = 0, this.type = '', this.answers, this.cid, this.collapseKey, this.deleted, this.edited, this.encoding, this.end, this.files, this.ifVer, this.mentions, this.meta, this.mine, this.open, this.reactions, this.replies, this.replyTo, this.silent, this.target, this.thread, this.ttl});
+  const Entry({this.data, this.from = const Sender(), this.n = 0, this.room = '', this.seq = 0, this.ts = 0, this.type = '', this.annotations, this.answers, this.cid, this.collapseKey, this.deleted, this.edited, this.encoding, this.end, this.files, this.ifVer, this.mentions, this.meta, this.mine, this.open, this.reactions, this.replies, this.replyTo, this.silent, this.target, this.thread, this.ttl});
 
   factory Entry.fromJson(Object? json) {
     final fields = j.read<j.JsonObject>(json);
@@ -1404,6 +1404,7 @@ final class Entry {
       seq: j.optional(j.read<int>, fields['seq']) ?? 0,
       ts: j.optional(j.read<int>, fields['ts']) ?? 0,
       type: j.optional(j.read<String>, fields['type']) ?? '',
+      annotations: j.optional(j.mapOf(j.read<Object?>), fields['annotations']),
       answers: j.optional(EntryAnswers.fromJson, fields['answers']),
       cid: j.optional(j.read<String>, fields['cid']),
       collapseKey: j.optional(j.read<String>, fields['collapse_key']),
@@ -1413,7 +1414,7 @@ final class Entry {
       end: j.optional(j.read<String>, fields['end']),
       files: j.optional(j.listOf(EntryFilesItem.fromJson), fields['files']),
       ifVer: j.optional(j.read<int>, fields['if_ver']),
-      mentions: j.optional(j.listOf(j.read<String>), fields['mentions']),
+      mentions: j.optional(j.listOf(j.read<Object?>), fields['mentions']),
       meta: fields['meta'],
       mine: j.optional(j.listOf(j.read<String>), fields['mine']),
       open: j.optional(j.read<bool>, fields['open']),
@@ -1441,6 +1442,8 @@ final class Entry {
   final int ts;
   /// text, edit, delete, reaction, system, or a type of your app
   final String type;
+  /// what your backend has attached; only in pages and searches
+  final Map<String, Object?>? annotations;
   /// the replies in the thread of this message; only in the views chat and timeline, and in the list of threads
   final EntryAnswers? answers;
   /// the writer's id of the message; a message that is sent again with it is stored once
@@ -1459,8 +1462,8 @@ final class Entry {
   final List<EntryFilesItem>? files;
   /// as the writer sent it; it has no effect on a message
   final int? ifVer;
-  /// users that the message names
-  final List<String>? mentions;
+  /// users that the message names; all~ is the whole room
+  final List<Object?>? mentions;
   /// JSON object of the app
   final Object? meta;
   /// emoji that you chose; only in pages and searches
@@ -1482,10 +1485,10 @@ final class Entry {
   /// seconds after which the message expires
   final int? ttl;
 
-  Map<String, Object?> toJson() => {'data': data, 'from': from, 'n': n, 'room': room, 'seq': seq, 'ts': ts, 'type': type, 'answers': ?answers, 'cid': ?cid, 'collapse_key': ?collapseKey, 'deleted': ?deleted, 'edited': ?edited, 'encoding': ?encoding, 'end': ?end, 'files': ?files, 'if_ver': ?ifVer, 'mentions': ?mentions, 'meta': ?meta, 'mine': ?mine, 'open': ?open, 'reactions': ?reactions, 'replies': ?replies, 'reply_to': ?replyTo, 'silent': ?silent, 'target': ?target, 'thread': ?thread, 'ttl': ?ttl};
+  Map<String, Object?> toJson() => {'data': data, 'from': from, 'n': n, 'room': room, 'seq': seq, 'ts': ts, 'type': type, 'annotations': ?annotations, 'answers': ?answers, 'cid': ?cid, 'collapse_key': ?collapseKey, 'deleted': ?deleted, 'edited': ?edited, 'encoding': ?encoding, 'end': ?end, 'files': ?files, 'if_ver': ?ifVer, 'mentions': ?mentions, 'meta': ?meta, 'mine': ?mine, 'open': ?open, 'reactions': ?reactions, 'replies': ?replies, 'reply_to': ?replyTo, 'silent': ?silent, 'target': ?target, 'thread': ?thread, 'ttl': ?ttl};
 
   /// A nullable field takes a function, so that it can be set to null.
-  Entry copyWith({Object? Function()? data, Sender? from, int? n, String? room, int? seq, int? ts, String? type, EntryAnswers? Function()? answers, String? Function()? cid, String? Function()? collapseKey, bool? Function()? deleted, EntryEdited? Function()? edited, String? Function()? encoding, String? Function()? end, List<EntryFilesItem>? Function()? files, int? Function()? ifVer, List<String>? Function()? mentions, Object? Function()? meta, List<String>? Function()? mine, bool? Function()? open, Map<String, int>? Function()? reactions, int? Function()? replies, int? Function()? replyTo, bool? Function()? silent, int? Function()? target, int? Function()? thread, int? Function()? ttl}) => Entry(
+  Entry copyWith({Object? Function()? data, Sender? from, int? n, String? room, int? seq, int? ts, String? type, Map<String, Object?>? Function()? annotations, EntryAnswers? Function()? answers, String? Function()? cid, String? Function()? collapseKey, bool? Function()? deleted, EntryEdited? Function()? edited, String? Function()? encoding, String? Function()? end, List<EntryFilesItem>? Function()? files, int? Function()? ifVer, List<Object?>? Function()? mentions, Object? Function()? meta, List<String>? Function()? mine, bool? Function()? open, Map<String, int>? Function()? reactions, int? Function()? replies, int? Function()? replyTo, bool? Function()? silent, int? Function()? target, int? Function()? thread, int? Function()? ttl}) => Entry(
     data: data == null ? this.data : data(),
     from: from ?? this.from,
     n: n ?? this.n,
@@ -1493,6 +1496,7 @@ final class Entry {
     seq: seq ?? this.seq,
     ts: ts ?? this.ts,
     type: type ?? this.type,
+    annotations: annotations == null ? this.annotations : annotations(),
     answers: answers == null ? this.answers : answers(),
     cid: cid == null ? this.cid : cid(),
     collapseKey: collapseKey == null ? this.collapseKey : collapseKey(),

@@ -948,8 +948,8 @@ extension API {
         public var encoding: String?
         /// as the writer sent it; it has no effect on a message
         public var ifVer: Int?
-        /// users that the message names
-        public var mentions: [String]?
+        /// users that the message names; all~ is the whole room
+        public var mentions: [JSON]?
         /// JSON object of the app
         public var meta: JSON?
         /// seq of the message to which this one replies
@@ -961,7 +961,7 @@ extension API {
         /// seconds after which the message expires
         public var ttl: Int?
 
-        public init(data: JSON = JSON.null, from: Sender = Sender(), n: Int = 0, seq: Int = 0, ts: Int = 0, type: String = "", cid: String? = nil, collapseKey: String? = nil, encoding: String? = nil, ifVer: Int? = nil, mentions: [String]? = nil, meta: JSON? = nil, replyTo: Int? = nil, target: Int? = nil, thread: Int? = nil, ttl: Int? = nil) {
+        public init(data: JSON = JSON.null, from: Sender = Sender(), n: Int = 0, seq: Int = 0, ts: Int = 0, type: String = "", cid: String? = nil, collapseKey: String? = nil, encoding: String? = nil, ifVer: Int? = nil, mentions: [JSON]? = nil, meta: JSON? = nil, replyTo: Int? = nil, target: Int? = nil, thread: Int? = nil, ttl: Int? = nil) {
             self.data = data
             self.from = from
             self.n = n
@@ -992,7 +992,7 @@ extension API {
             self.collapseKey = try fields.value("collapse_key", String.self)
             self.encoding = try fields.value("encoding", String.self)
             self.ifVer = try fields.value("if_ver", Int.self)
-            self.mentions = try fields.list("mentions", [String].self)
+            self.mentions = try fields.list("mentions", [JSON].self)
             self.meta = try fields.value("meta", JSON.self)
             self.replyTo = try fields.value("reply_to", Int.self)
             self.target = try fields.value("target", Int.self)
@@ -1698,6 +1698,8 @@ extension API {
         public var ts: Int
         /// text, edit, delete, reaction, system, or a type of your app
         public var type: String
+        /// what your backend has attached; only in pages and searches
+        public var annotations: [String: JSON]?
         /// the replies in the thread of this message; only in the views chat and timeline, and in the list of threads
         public var answers: EntryAnswers?
         /// the writer's id of the message; a message that is sent again with it is stored once
@@ -1716,8 +1718,8 @@ extension API {
         public var files: [EntryFilesItem]?
         /// as the writer sent it; it has no effect on a message
         public var ifVer: Int?
-        /// users that the message names
-        public var mentions: [String]?
+        /// users that the message names; all~ is the whole room
+        public var mentions: [JSON]?
         /// JSON object of the app
         public var meta: JSON?
         /// emoji that you chose; only in pages and searches
@@ -1739,7 +1741,7 @@ extension API {
         /// seconds after which the message expires
         public var ttl: Int?
 
-        public init(data: JSON = JSON.null, from: Sender = Sender(), n: Int = 0, room: String = "", seq: Int = 0, ts: Int = 0, type: String = "", answers: EntryAnswers? = nil, cid: String? = nil, collapseKey: String? = nil, deleted: Bool? = nil, edited: EntryEdited? = nil, encoding: String? = nil, end: String? = nil, files: [EntryFilesItem]? = nil, ifVer: Int? = nil, mentions: [String]? = nil, meta: JSON? = nil, mine: [String]? = nil, open: Bool? = nil, reactions: [String: Int]? = nil, replies: Int? = nil, replyTo: Int? = nil, silent: Bool? = nil, target: Int? = nil, thread: Int? = nil, ttl: Int? = nil) {
+        public init(data: JSON = JSON.null, from: Sender = Sender(), n: Int = 0, room: String = "", seq: Int = 0, ts: Int = 0, type: String = "", answers: EntryAnswers? = nil, cid: String? = nil, collapseKey: String? = nil, deleted: Bool? = nil, edited: EntryEdited? = nil, encoding: String? = nil, end: String? = nil, files: [EntryFilesItem]? = nil, ifVer: Int? = nil, mentions: [JSON]? = nil, meta: JSON? = nil, mine: [String]? = nil, open: Bool? = nil, reactions: [String: Int]? = nil, replies: Int? = nil, replyTo: Int? = nil, silent: Bool? = nil, target: Int? = nil, thread: Int? = nil, ttl: Int? = nil, annotations: [String: JSON]? = nil) {
             self.data = data
             self.from = from
             self.n = n
@@ -1747,6 +1749,7 @@ extension API {
             self.seq = seq
             self.ts = ts
             self.type = type
+            self.annotations = annotations
             self.answers = answers
             self.cid = cid
             self.collapseKey = collapseKey
@@ -1778,6 +1781,7 @@ extension API {
             self.seq = try fields.value("seq", Int.self) ?? 0
             self.ts = try fields.value("ts", Int.self) ?? 0
             self.type = try fields.value("type", String.self) ?? ""
+            self.annotations = try fields.value("annotations", [String: JSON].self)
             self.answers = try fields.value("answers", EntryAnswers.self)
             self.cid = try fields.value("cid", String.self)
             self.collapseKey = try fields.value("collapse_key", String.self)
@@ -1787,7 +1791,7 @@ extension API {
             self.end = try fields.value("end", String.self)
             self.files = try fields.list("files", [EntryFilesItem].self)
             self.ifVer = try fields.value("if_ver", Int.self)
-            self.mentions = try fields.list("mentions", [String].self)
+            self.mentions = try fields.list("mentions", [JSON].self)
             self.meta = try fields.value("meta", JSON.self)
             self.mine = try fields.list("mine", [String].self)
             self.open = try fields.value("open", Bool.self)
@@ -1801,7 +1805,7 @@ extension API {
         }
 
         public func encode(to encoder: any Encoder) throws {
-            try (["data": data, "from": from, "n": n, "room": room, "seq": seq, "ts": ts, "type": type, "answers": answers, "cid": cid, "collapse_key": collapseKey, "deleted": deleted, "edited": edited, "encoding": encoding, "end": end, "files": files, "if_ver": ifVer, "mentions": mentions, "meta": meta, "mine": mine, "open": open, "reactions": reactions, "replies": replies, "reply_to": replyTo, "silent": silent, "target": target, "thread": thread, "ttl": ttl] as Fields).encode(to: encoder)
+            try (["data": data, "from": from, "n": n, "room": room, "seq": seq, "ts": ts, "type": type, "annotations": annotations, "answers": answers, "cid": cid, "collapse_key": collapseKey, "deleted": deleted, "edited": edited, "encoding": encoding, "end": end, "files": files, "if_ver": ifVer, "mentions": mentions, "meta": meta, "mine": mine, "open": open, "reactions": reactions, "replies": replies, "reply_to": replyTo, "silent": silent, "target": target, "thread": thread, "ttl": ttl] as Fields).encode(to: encoder)
         }
     }
 

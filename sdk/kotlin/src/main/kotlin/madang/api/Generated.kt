@@ -606,8 +606,8 @@ data class Broadcast(
     @SerialName("collapse_key") val collapseKey: String? = null,
     /** data has bytes that are not UTF-8, in base64 */
     val encoding: String? = null,
-    /** users that the message names */
-    val mentions: List<String>? = null,
+    /** users that the message names; all~ is the whole room */
+    val mentions: List<JsonElement>? = null,
     /** JSON object of the app */
     val meta: JsonElement? = null,
     /** seq of the message to which this one replies */
@@ -930,8 +930,8 @@ data class Entry(
     val end: String? = null,
     /** the files of the message, as their uploads returned them */
     val files: List<EntryFilesItem>? = null,
-    /** users that the message names */
-    val mentions: List<String>? = null,
+    /** users that the message names; all~ is the whole room */
+    val mentions: List<JsonElement>? = null,
     /** JSON object of the app */
     val meta: JsonElement? = null,
     /** emoji that you chose; only in pages and searches */
@@ -954,6 +954,8 @@ data class Entry(
     val ttl: Long? = null,
     /** as the writer sent it; it has no effect on a message */
     @SerialName("if_ver") val ifVer: Long? = null,
+    /** what your backend has attached; only in pages and searches */
+    val annotations: Map<String, JsonElement>? = null,
 )
 
 @Serializable
