@@ -192,7 +192,7 @@ ALL_SCENARIOS = chat messenger network uploads
 SCENARIOS ?= $(ALL_SCENARIOS)
 
 VENV = $(CURDIR)/bin/sdk/python
-PYTHON_EXAMPLES = examples/messenger/bot.py examples/bridge/bridge.py examples/import/stream.py
+PYTHON_EXAMPLES = examples/messenger/bot.py examples/bridge/bridge.py examples/import/stream.py $(wildcard examples/bot/*.py)
 PYTEST = PYTHONPATH=$(CURDIR)/sdk/python/src $(VENV)/bin/pytest --quiet -p no:cacheprovider
 # A build is too short to gain from the optimising compiler of the JVM.
 export MAVEN_OPTS ?= -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms512m
@@ -202,7 +202,7 @@ test-python: $(VENV)/.done library build ## the Python SDK, with its linters and
 	cd sdk/python && $(VENV)/bin/ruff format --no-cache --check && $(VENV)/bin/ruff check --no-cache && $(VENV)/bin/mypy --cache-dir $(VENV)/mypy
 	$(VENV)/bin/ruff format --config sdk/python/pyproject.toml --no-cache --check $(PYTHON_EXAMPLES)
 	$(VENV)/bin/ruff check --config sdk/python/pyproject.toml --no-cache $(PYTHON_EXAMPLES)
-	$(VENV)/bin/mypy --strict --cache-dir $(VENV)/mypy $(PYTHON_EXAMPLES)
+	MYPYPATH=sdk/python/src $(VENV)/bin/mypy --config-file sdk/python/pyproject.toml --cache-dir $(VENV)/mypy $(PYTHON_EXAMPLES)
 	$(PYTEST) $(wildcard sdk/python/tests/test_*.py)
 	$(call sdk-test,python,$(filter-out messenger,$(SCENARIOS)))
 
