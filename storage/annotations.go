@@ -38,8 +38,8 @@ func (t *tx) annotate(c *command.Annotate) command.Result {
 	switch {
 	case message.Erased > 0:
 		return refused("message %d is deleted", c.Seq)
-	case t.get(streamKey(d.key, c.Seq)) != nil: // Its end would drop them, also under a hold.
-		return refused("message %d is still being written; annotate it after its end", c.Seq)
+	case t.get(streamKey(d.key, c.Seq)) != nil: // Its end is an edit, which would drop them even on hold.
+		return refused("message %d is a stream that is still open; annotate it after its end", c.Seq)
 	case c.IfVer != 0 && c.IfVer != f.Version():
 		detail := fmt.Sprintf("if_ver: the text has version %d; read the message again, and annotate that text", f.Version())
 		return command.Result{Outcome: command.Outdated, Detail: detail}
