@@ -153,6 +153,10 @@ func (t *tx) openImported(d *draft, p *Imported, exportedAt int64) command.Resul
 	if bad := t.checkParent(d, p.Room.Kind, p.Room.Parent); bad.Outcome != command.Done {
 		return bad
 	}
+	if p.Room.Parent != "" && d.settings.users() > 0 { // No call could remove them from a child.
+		return refused("the room has got members, mutes or bans during its import, but a child has only those of its " +
+			"parent; delete the room, and repeat the import")
+	}
 	r, st := p.Room, d.changeSettings()
 	t.addDirectUsers(d, exportedAt)
 	st.Kind, st.Guest, st.Frozen, st.Slow = r.Kind, r.Guest, r.Frozen, max(r.Slow, 0)
