@@ -78,8 +78,13 @@ func (s *Service) CreatePasswordLink(
 		return PasswordLink{}, err
 	}
 	for _, room := range in.Rooms { // a mistyped room must not leave the user in the others
-		if _, err := s.calls.RoomGet(ctx, id, calls.RoomInput{Room: room}); err != nil {
+		info, err := s.calls.RoomGet(ctx, id, calls.RoomInput{Room: room})
+		if err != nil {
 			return PasswordLink{}, err
+		}
+		if info.Parent != "" {
+			return PasswordLink{}, problem.New(problem.Conflict,
+				"rooms: %q has the members of its parent %q; name the parent instead.", room, info.Parent)
 		}
 	}
 	raw := make([]byte, linkSecretBytes)
