@@ -30,6 +30,7 @@ type space struct {
 	editWindow  uint64 // seconds; 0 = no limit
 	maxUsers    uint64 // 0 = no limit
 	users       uint64 // at the last check of maxUsers
+	admins      uint64 // those among them who are admins
 	isSuspended bool
 }
 

@@ -26,11 +26,27 @@ func (s scene) usage() object {
 	return s.in(home).asOperator("GET /namespaces/{namespace}/usage", object{"namespace": s.ns})
 }
 
-// compareUsage checks the counters of a namespace against its lists.
+func (s scene) isDisabled(user string) bool {
+	u, err := s.node().Store().User(s.ns, user)
+	s.must(err)
+	return u != nil && u.Disabled
+}
+
+// countedAdmins returns the number of admins who take a place of max_users.
+func (s scene) countedAdmins() uint64 {
+	return uint64(len(filter([]string{admin, operator}, func(user string) bool {
+		u, err := s.node().Store().User(s.ns, user)
+		s.must(err)
+		return u.IsCounted() && !u.Disabled
+	})))
+}
+
+// compareUsage checks the counters of a namespace against its lists. A disabled user is not counted.
 func (s scene) compareUsage() {
 	s.asOperator("PATCH /namespace", object{"find_users": "all"}) // registered hides users from admins too
 	s.expectAgreement("the usage and the lists", func() (string, string) {
 		users := s.asOperator("GET /users", object{"limit": 200}).list("users")
+		users = filter(users, func(u object) bool { return !s.isDisabled(u.text("user")) })
 		rooms := s.asOperator("GET /rooms", object{"all": true}).list("rooms")
 		usage := s.usage()
 		return fmt.Sprint(usage["users"], " users, ", usage["rooms"], " rooms"),
@@ -56,6 +72,7 @@ func recordUserLimit(c *call) {
 		return
 	}
 	s.space().maxUsers, s.space().users = c.params.number("max_users"), s.usage().number("users")
+	s.space().admins = s.countedAdmins()
 	s.tryNewcomers()
 }
 
@@ -73,17 +90,19 @@ func (s scene) tryNewcomers() {
 	s.note("  a login by the issuer -> %d", s.request(s.issuerTokenOf(newName()), "GET /whoami", nil).status)
 }
 
-// checkUserLimit checks that a namespace keeps its limit, and gains no user beyond it. It lifts the limit after some
-// steps, so that people can register again.
+// checkUserLimit checks that a namespace keeps its limit, and gains no user beyond it but an admin. It lifts the limit
+// after some steps, so that people can register again.
 func (s scene) checkUserLimit() {
 	if !s.isServed() || s.space().maxUsers == 0 {
 		return
 	}
 	own, usage := s.space(), s.usage()
-	if usage.number("max_users") != own.maxUsers || usage.number("users") > max(own.maxUsers, own.users) {
+	admins := s.countedAdmins()
+	most := max(own.maxUsers, own.users) + admins - min(admins, own.admins)
+	if usage.number("max_users") != own.maxUsers || usage.number("users") > most {
 		s.violate("max_users does not hold", "it is %d, with %d users before: %s", own.maxUsers, own.users, encode(usage))
 	}
-	own.users = usage.number("users")
+	own.users, own.admins = usage.number("users"), admins
 	if s.oneIn(25) {
 		s.putTenant(object{"max_users": 0})
 		own.maxUsers = 0
