@@ -93,9 +93,7 @@ func (s scene) continueDeletion(user string) {
 		if topic.InDirect(t.room, user) {
 			t.formerOwners = append(slices.Clone(t.formerOwners), user)
 		}
-		if t.addressee == user {
-			t.addressee = ""
-		}
+		t.addressees = filter(t.addressees, func(other string) bool { return other != user })
 	})
 	for _, r := range s.space().rooms {
 		delete(r.members, user)

@@ -79,16 +79,20 @@ func (s scene) generate(name string) { s.newCall(name, generators[name]).run(gen
 func (s scene) newCall(name string, g generator) *call {
 	c := &call{scene: s, name: name, params: object{}, written: map[string]text{}, user: pick(s, userNames...)}
 	c.drawPlace(g.about)
-	s.operatorToken()
-	callers := s.usable((*item).isBearer)
-	if g.by == nil {
-		g.by = members
+	c.drawCaller(g.by)
+	return c
+}
+
+func (c *call) drawCaller(by func(*call, *item) bool) {
+	c.operatorToken()
+	callers := c.usable((*item).isBearer)
+	if by == nil {
+		by = members
 	}
-	if usual := filter(callers, func(it *item) bool { return g.by(c, it) }); len(usual) > 0 && !s.oneIn(6) {
+	if usual := filter(callers, func(it *item) bool { return by(c, it) }); len(usual) > 0 && !c.oneIn(6) {
 		callers = usual
 	}
-	c.caller = pick(s, callers...)
-	return c
+	c.caller = pick(c, callers...)
 }
 
 func (c *call) drawPlace(about func(message) bool) {
@@ -137,6 +141,7 @@ func (c *call) run(g generator) {
 	c.note("%s %s %s %.250s %.60q -> %d %.150s",
 		c.caller, c.protocol, c.name, encode(c.params), c.body, c.status, oneLine(c.response.body))
 	c.count()
+	c.countFeatures()
 	c.checkModeration()
 	c.lastCall = c
 	if !c.isOK() && g.afterRefusal != nil {

@@ -15,6 +15,10 @@
 //  9. A suspension stops every credential, and only while it lasts. A tenant's counters match its lists, it gains no
 //     user beyond max_users, and only the operator limits or reads another namespace (tenants_test.go).
 //  10. A stored session on $all/ gets each entry of the admin's export with its text, or a gap (archive_test.go).
+//  11. A child has the members, roles, mutes and bans of its parent, and a quiet room announces no change of its
+//     members. A call for many users reaches each one that it does not refuse, and is idempotent (families_test.go).
+//  12. Only those with the right mention all~, and each member's count agrees with their history (mentions_test.go).
+//  13. An annotation reaches the readers of its message, and ends with it or with an edit (annotations_test.go).
 //
 // generators_test.go has a row for each call, and events_test.go one for each other step. options_test.go draws the
 // optional params of reads from their schemas.

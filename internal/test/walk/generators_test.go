@@ -20,7 +20,8 @@ func init() {
 		"user.export":    {params: "user", weight: 3, by: selfOrAdmins},
 		"profiles":       {params: "users"},
 		"password.link": {
-			params: "user reset=true? name? rooms? ttl=seconds?", weight: 6, by: admins, then: keepPasswordLink,
+			params: "user reset=true? name? rooms? ttl=seconds?", weight: 6, by: admins,
+			then: keepPasswordLink, afterRefusal: checkRefusedLink,
 		},
 		"password.check": {prepare: choosePasswordLink},
 		"password.set":   {params: "password", weight: 4, prepare: choosePasswordLink, then: recordUsedLink},
@@ -77,7 +78,7 @@ func init() {
 		"room.join":          {params: "room", weight: 4, by: anybody, then: recordJoining},
 		"room.leave":         {params: "room", weight: 2, then: recordLeaving},
 		"room.clear":         {params: "room seq?", weight: 4},
-		"room.invite":        {params: "room user reason?", weight: 5, by: moderators, then: recordInvitation},
+		"room.invite":        {params: onUser, weight: 6, by: moderators, prepare: chooseUsers, then: recordInvitation},
 		"room.invitations":   {params: "room", by: moderators},
 		"invitations.list":   {},
 		"invitations.remove": {params: "room"},
@@ -100,13 +101,17 @@ func init() {
 		"threads.read":   {params: "room thread=seq seq", about: exists},
 		"broadcast.post": {params: "data=news", by: admins},
 		"broadcast.list": {},
+		"message.annotate": {
+			params: "room seq if_ver=seq?", weight: 14, by: admins, about: exists,
+			prepare: chooseAnnotations, then: recordAnnotations,
+		},
 
 		// Streams
 		"message.stream": {
 			params: "room ttl=seconds?", weight: 3,
 			prepare: choosePlainBody, then: recordMessage, afterRefusal: recordEarlyPieces,
 		},
-		"stream.start": {params: "room cid? reply_to=seq? ttl=seconds?", weight: 10, then: recordStream},
+		"stream.start": {params: streamParams, weight: 10, then: recordStream},
 		"stream.get":   {params: "room seq", weight: 2, by: anybody, about: isOpen},
 		"stream.stop":  {params: "room seq", by: moderators, about: isOpen, then: recordStreamEnd},
 		"stream.end": {
@@ -125,8 +130,8 @@ func init() {
 		"mod.mute":        {params: muteParams, weight: 3, by: moderators, prepare: chooseWriter, then: recordMute},
 		"mod.unmute":      {params: "room", weight: 3, by: moderators, prepare: chooseMutedUser, then: recordUnmute},
 		"mod.ban":         {params: banParams, weight: 5, by: moderators, then: recordBan},
-		"mod.unban":       {params: "room user reason?", weight: 3, by: moderators, then: recordUnban},
-		"mod.kick":        {params: "room user reason?", weight: 2, by: moderators, then: recordKick},
+		"mod.unban":       {params: onUser, weight: 3, by: moderators, then: recordUnban},
+		"mod.kick":        {params: onUser, weight: 3, by: moderators, prepare: chooseUsers, then: recordKick},
 		"mod.role":        {params: "room user role", weight: 2, by: moderators},
 		"mod.pin":         {params: "room seq on=bool?", by: moderators, about: exists},
 		"mod.announce":    {params: "room text", by: moderators},

@@ -13,7 +13,7 @@ import (
 )
 
 // heldKinds are the lines of an export that a hold keeps. Members, marks and reactions can still change.
-var heldKinds = []string{"entry", "state", "file", "bytes"}
+var heldKinds = []string{"entry", "state", "file", "bytes", "annotation"}
 
 // linesOf returns the lines of some kinds from an export.
 func linesOf(export string, kinds ...string) []string {
@@ -70,7 +70,7 @@ func recordRelease(c *call) {
 // callsOnHold would each take something from a room without a hold, except the release, which keeps holds short.
 var callsOnHold = strings.Fields(`user.delete user.delete user.delete message.post mod.delete mod.clear mod.ban
 	state.set state.set room.delete room.avatar.set room.avatar.remove reports.resolve
-	retention.set room.release room.release`)
+	retention.set message.annotate room.release room.release`)
 
 // tryHeldRoom lets the operator try to remove a message of a room on hold, its writer, or what else the hold keeps.
 func (s scene) tryHeldRoom() {

@@ -18,7 +18,7 @@ func chooseHistory(c *call) {
 		c.room, c.params["room"] = "forum", "forum"
 	}
 	mark := c.newMark()
-	c.written[mark] = text{audience: roomReaders, writer: c.space().accounts[c.user].owner, addressee: c.user}
+	c.written[mark] = text{audience: roomReaders, writer: c.space().accounts[c.user].owner, addressees: []string{c.user}}
 	id, settings := c.newID(), object{"kind": "private", "managed": c.oneIn(2)}
 	for _, line := range []object{
 		{"madang": "history", "version": 1, "source": "forum:" + c.room, "room": settings},

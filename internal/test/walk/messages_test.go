@@ -34,13 +34,13 @@ func chooseMessage(c *call) {
 		c.params["data"] = object{"emoji": "👍", "on": !c.oneIn(3)}
 	case 2, 3:
 		c.params["type"] = "edit"
-		c.drawParams("target=seq data mentions=users?")
+		c.drawParams("target=seq data mentions?")
 	case 4, 5:
 		choosePlainBody(c)
 	case 6:
 		c.drawParams("data cid silent=true? collapse_key=key?")
 	default:
-		c.drawParams("data meta? mentions=users? reply_to=seq? thread=seq? ttl=seconds?")
+		c.drawParams("data meta? mentions? reply_to=seq? thread=seq? ttl=seconds?")
 	}
 }
 
@@ -54,10 +54,14 @@ func recordMessage(c *call) {
 		recordMessageDeletion(c)
 	case "edit":
 		c.checkEditWindow()
+		c.endAnnotations(edited)
+		c.recordEditedMentions()
 		recordStreamEnd(c)
 	case nil:
+		c.checkRoomMention()
 		r := c.roomNamed(c.room)
 		c.message = message{seq: c.sentSeq, ts: c.result().number("ts"), writer: c.caller.user, expiresAt: c.expiry()}
+		c.message.mentionsAll, r.hasHadRoomMention = c.mentionsAll(), r.hasHadRoomMention || c.mentionsAll()
 		r.messages = append(r.messages, c.message)
 		c.bindTexts()
 	}
@@ -116,6 +120,8 @@ func chooseBulk(c *call) {
 	choosePublish(c)
 	c.body, c.contentType, c.params = encode([]object{c.params}), "application/json", nil
 }
+
+const streamParams = "room cid? reply_to=seq? ttl=seconds? mentions? thread=seq?"
 
 func recordStream(c *call) {
 	recordMessage(c)

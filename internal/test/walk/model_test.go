@@ -62,6 +62,12 @@ type room struct {
 	bannedUntil map[string]time.Time
 	messages    []message
 
+	parent            string // a child shares the maps members, bannedUntil and mutedUntil with it
+	isQuiet           bool
+	quietAfter        uint64 // the head when the room became quiet
+	mentionAll        string // the setting; "" = it was never set
+	hasHadRoomMention bool
+
 	isHeld    bool
 	heldLines []string // of the export, when the hold began
 
@@ -84,6 +90,9 @@ type message struct {
 	isReported bool
 	isOld      bool // It was imported with a time of years ago.
 	expiresAt  time.Time
+
+	mentionsAll  bool
+	wasAnnotated bool
 }
 
 // cause says why an item or a text has ended.
@@ -97,6 +106,8 @@ const (
 	userDeleted      cause = "the deletion of its user"
 	erased           cause = "the erasure of its writer"
 	messageDeleted   cause = "the deletion of its message"
+	edited           cause = "an edit of its message"
+	reannotated      cause = "the next annotation of its message"
 	roomDeleted      cause = "the deletion of its room"
 	namespaceDeleted cause = "the deletion of its namespace"
 	expired          cause = "its expiry"
@@ -118,6 +129,11 @@ func (m model) clone() model {
 		m.spaces[ns] = &own
 		for name, r := range old.rooms {
 			m.spaces[ns].rooms[name] = r.clone()
+		}
+		for _, r := range own.rooms {
+			if isChild(r) {
+				r.shareMembers(own.rooms[r.parent])
+			}
 		}
 	}
 	return m

@@ -22,6 +22,8 @@ type connection struct {
 	entries   map[string]object // by entryKey
 	reply     object            // the newest
 	unchecked []string          // packets with their topics
+
+	annotations []string // the marks that have arrived on tally
 }
 
 func entryKey(room string, seq uint64) string { return fmt.Sprint(room, "/", seq) }
@@ -113,6 +115,8 @@ func (conn *connection) receive() {
 			conn.applyChanges(decode(payload))
 		case strings.HasSuffix(topic, "/me/sync"):
 			conn.syncs = append(conn.syncs, decode(payload))
+		case strings.HasSuffix(topic, "/tally"):
+			conn.annotations = append(conn.annotations, marksIn(payload)...)
 		case strings.Contains(topic, "/msg/"):
 			entry := decode(payload)
 			conn.entries[entryKey(entry.text("room"), entry.number("seq"))] = entry

@@ -18,7 +18,8 @@ var openToOutsiders = map[string]string{
 var adminCalls = strings.Fields(`broadcast.post clients cluster.namespaces cluster.owners cluster.owners.take
 	imports.check imports.list namespace.set occupancy password.link register_token room.import room.put trace
 	retention.confirm retention.get retention.set retention.withdraw user.events webhooks webhooks.dead webhooks.retry
-	holds.list namespaces.export namespaces.put namespaces.usage room.hold room.release service_keys.list`)
+	holds.list namespaces.export namespaces.put namespaces.usage room.hold room.release service_keys.list
+	message.annotate`)
 
 // exclusion returns why a room is closed to the holder of a token, or "".
 func (s scene) exclusion(caller *item, room string) string {
@@ -57,6 +58,8 @@ func (r *room) brokenRule(caller *item, name string, params object) string {
 	switch {
 	case isViewer && (name == "room.join" || name == "state.set"):
 		return "for a user who is not on the staff"
+	case isChild(r) && slices.Contains(memberCalls, name):
+		return "in a child"
 	case r.hasNoFiles && name == "files.upload":
 		return "in spite of no_files"
 	case r.maxLength > 0 && name == "message.post" && uint64(len([]rune(data.text("text")))) > r.maxLength:

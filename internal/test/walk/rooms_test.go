@@ -7,9 +7,11 @@ import (
 )
 
 const (
-	limitParams = "max_length=most? no_files=rarely?"
-	putParams   = "room name? kind? frozen=rarely? slow_mode=slow? min_level=level? no_repeats=bool? " + limitParams
+	limitParams = "max_length=most? no_files=rarely? mention_all?"
+	putParams   = "room name? kind? frozen=rarely? slow_mode=slow? min_level=level? no_repeats=bool? quiet=bool? " +
+		limitParams
 	setParams   = "room name kind? history? " + limitParams
+	onUser      = "room user reason?"
 	muteParams  = "room seconds=term " + deleteParam
 	banParams   = "room user seconds=length reason? " + deleteParam
 	deleteParam = "delete_messages=week?"
@@ -110,6 +112,7 @@ func recordSet(c *call) {
 		r.hasNoFiles = hasNoFiles
 	}
 	recordKind(c)
+	recordGroupSettings(c)
 }
 
 func recordKind(c *call) {
@@ -131,6 +134,10 @@ func (s scene) forgetRoom(name string) {
 	if slices.Contains(s.heldRooms(), name) {
 		s.violate("a room on hold is deleted", "%s/%s", s.ns, name)
 	}
+	if len(s.childrenOf(name)) > 0 {
+		s.violate("a room with children is deleted", "%s/%s", s.ns, name)
+		panic(endOfWalk{})
+	}
 	s.endTexts(roomDeleted, func(t text) bool { return t.room == name && !t.outlivesRoom })
 	delete(s.space().rooms, name)
 }
@@ -148,9 +155,23 @@ func recordLeaving(c *call) {
 	}
 }
 
-func recordInvitation(c *call) { c.roomNamed(c.room).members[c.user] = true }
+func recordInvitation(c *call) {
+	r := c.roomNamed(c.room)
+	for _, user := range c.affectedUsers() {
+		if !r.members[user] && c.name == "room.invite" {
+			c.checkNewMember(user)
+		}
+		r.members[user] = true
+	}
+	c.checkBulk()
+}
 
-func recordKick(c *call) { delete(c.roomNamed(c.room).members, c.user) }
+func recordKick(c *call) {
+	for _, user := range c.affectedUsers() {
+		delete(c.roomNamed(c.room).members, user)
+	}
+	c.checkBulk()
+}
 
 func recordBan(c *call) {
 	recordKick(c)
@@ -159,13 +180,23 @@ func recordBan(c *call) {
 }
 
 // recordBulkDeletion ends the messages that the present owner of the name has written, if the moderator sees them.
+// It covers the children of the room that are not on hold.
 func recordBulkDeletion(c *call) {
 	if c.params["delete_messages"] == nil {
 		return
 	}
-	r, writer := c.roomNamed(c.room), c.space().accounts[c.user].owner
+	isHeld := func(name string) bool { return c.roomNamed(name).isHeld }
+	held := filter(c.childrenOf(c.room), isHeld)
+	if !slices.Equal(held, slices.Sorted(slices.Values(c.result().texts("held")))) {
+		c.violate(c.name+" misreports the children on hold", "%v: %s", held, c.response.body)
+	}
+	covered := []int{c.roomNamed(c.room).id}
+	for _, name := range slices.DeleteFunc(c.childrenOf(c.room), isHeld) {
+		covered = append(covered, c.roomNamed(name).id)
+	}
+	writer := c.space().accounts[c.user].owner
 	c.changeTexts(func(mark string, t *text) {
-		isTheirs := t.roomID == r.id && t.seq != 0 && writer != 0 && t.writer == writer
+		isTheirs := slices.Contains(covered, t.roomID) && t.seq != 0 && writer != 0 && t.writer == writer
 		if isTheirs && !t.isOld && t.endedBy == "" && !c.isHidden(c.caller, mark) {
 			t.endedBy = messageDeleted
 		}

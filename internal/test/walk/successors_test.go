@@ -90,13 +90,14 @@ func (s scene) carryRevocations(latest model) {
 	}
 }
 
-// restoreBeforeRestrictions puts a room on hold, suspends the tenant, and restores the start of this step. Without
-// --readmit, the restore must repeat both.
+// restoreBeforeRestrictions excludes a member from a parent, puts a room on hold, suspends the tenant, and restores
+// the start of this step. Without --readmit, the restore must repeat all three.
 func (s scene) restoreBeforeRestrictions() {
 	s.ns = tenant
 	if !s.isServed() || s.birth == copied || len(s.space().rooms) == 0 {
 		return
 	}
+	s.excludeFromParent()
 	room := pick(s, sortedKeys(s.space().rooms)...)
 	s.asOperator("PUT /rooms/{room}/hold", object{"room": room})
 	logins := s.workingLogins()

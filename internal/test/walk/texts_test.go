@@ -10,7 +10,7 @@ import (
 	"github.com/madang-chat/madang/protocol/topic"
 )
 
-// audience says who may read a text, apart from its writer, its addressee and the admins of its namespace.
+// audience says who may read a text, apart from its writer, its addressees and the admins of its namespace.
 type audience int
 
 const (
@@ -23,13 +23,14 @@ const (
 type text struct {
 	audience     audience
 	writer       person // 0 = the text belongs to its room, and outlives an erasure
-	addressee    string
+	addressees   []string
 	room         string
 	roomID       int
 	seq          uint64 // of its message; 0 = none
 	login        *item  // with which it ends; nil = none
 	outlivesRoom bool   // it is also in an inbox or a report
 	isOneTime    bool   // a key package
+	isAnnotation bool   // its writer is that of its message
 
 	isImported      bool
 	clearableUntil  time.Time // A viewer has sent its message within an hour before this time.
@@ -92,7 +93,7 @@ func (m moment) objection(reader *item, view, mark string) string {
 		return "after " + string(t.endedBy)
 	case t.login != nil && m.model.endings[t.login] != "":
 		return "after " + string(loggedOut)
-	case reader.isAdmin(), isWriter, t.audience == wholeNamespace, t.addressee == reader.user:
+	case reader.isAdmin(), isWriter, t.audience == wholeNamespace, slices.Contains(t.addressees, reader.user):
 		return ""
 	case t.audience == nobodyElse:
 		return "that is private"

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/madang-chat/madang/storage/command"
 )
 
 // values draws the params that generators name.
@@ -20,6 +22,11 @@ var values = map[string]func(*call) any{
 	"device": oneOf(deviceNames...),
 	"source": func(c *call) any { return "forum:" + c.room },
 	"cid":    func(c *call) any { return fmt.Sprint("c", c.newID()) },
+
+	"mentions":    func(c *call) any { return c.someMentions() },
+	"everybody":   oneOf([]string{command.Everybody}),
+	"mention_all": oneOf("default", "members", "operators"),
+	"edit":        oneOf("edit"),
 
 	// Options of reads.
 	"position":  func(c *call) any { return c.somePosition() },
@@ -39,13 +46,15 @@ var values = map[string]func(*call) any{
 	"text":     func(c *call) any { return c.write(text{audience: roomReaders}) },
 	"data":     func(c *call) any { return object{"text": c.writeMessage()} },
 	"meta":     func(c *call) any { return object{"note": c.write(text{audience: roomReaders})} },
-	"reason":   func(c *call) any { return c.write(text{audience: roomReaders, addressee: c.user, outlivesRoom: true}) },
 	"remark":   func(c *call) any { return c.write(text{audience: roomReaders, outlivesRoom: true}) },
 	"news":     func(c *call) any { return object{"text": c.write(text{audience: wholeNamespace})} },
-	"whisper":  func(c *call) any { return c.write(text{addressee: c.user}) },
+	"whisper":  func(c *call) any { return c.write(text{addressees: []string{c.user}}) },
 	"settings": func(c *call) any { return object{"draft": c.write(text{})} },
 	"push":     func(c *call) any { return c.write(text{login: c.caller.login}) },
 	"keys":     func(c *call) any { return c.write(text{audience: wholeNamespace, login: c.caller.login}) },
+	"reason": func(c *call) any {
+		return c.write(text{audience: roomReaders, addressees: []string{c.user}, outlivesRoom: true})
+	},
 	"packages": func(c *call) any {
 		t := text{audience: wholeNamespace, login: c.caller.login, isOneTime: true}
 		return []string{c.write(t), c.write(t)}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/internal/test/sim"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 // longestLag is the time for which an expired message can stay in a list of rooms, with a margin.
@@ -39,8 +40,13 @@ func (c *call) checkViews() {
 	if c.sentSeq > 0 {
 		c.compareDelivery()
 	}
+	if c.name == "message.annotate" {
+		c.compareTally()
+	}
 	if c.row().Method != "GET" {
 		c.compareRoom(c.room)
+		c.checkQuiet(c.room)
+		c.compareMentions(pick(c, c.usable(func(it *item) bool { return it.isBearer() && members(c, it) })...), c.room)
 		c.readRoom(pick(c, c.usable((*item).isBearer)...), c.room)
 		if conn := pick(c, c.connections...); conn != nil {
 			c.compareLists(conn)
@@ -57,8 +63,10 @@ func (s scene) inspect() {
 	}
 	for _, name := range sortedKeys(s.space().rooms) {
 		s.compareRoom(name)
+		s.checkQuiet(name)
 		for _, user := range sortedKeys(readers) {
 			s.readRoom(readers[user], name)
+			s.compareMentions(readers[user], name)
 		}
 	}
 	for _, user := range userNames {
@@ -149,6 +157,9 @@ func (s scene) compareLists(conn *connection) {
 		row = maps.Clone(row)
 		delete(row, "muted") // no packet marks the end of a mute
 		delete(row, "muted_until")
+		if r := s.in(conn.token.ns).space().rooms[row.text("room")]; r != nil && r.isQuiet {
+			delete(row, "members") // the other members get no row for a change of members
+		}
 		return fmt.Sprint(conn.token, encode(row))
 	}
 	s.expectAgreement("rooms.list and me/changes", func() (string, string) {
@@ -209,25 +220,48 @@ func checkExport(c *call) {
 		return
 	}
 	describe := func(s scene) string {
-		var lines []string
+		room := s.asOperator("GET /rooms/{room}", params)
+		lines := []string{fmt.Sprint(room["parent"], room["quiet"], room["mention_all"])}
 		for _, m := range s.asOperator("GET /rooms/{room}/messages", object{"room": c.room, "limit": 200}).list("messages") {
 			if m["ttl"] == nil && len(contentMarks(m)) > 0 && m["end"] != "interrupted" { // time changes the others
-				lines = append(lines, fmt.Sprint(m.child("from")["user"], contentMarks(m), m["reactions"], m["end"]))
+				lines = append(lines, fmt.Sprint(m.child("from")["user"], contentMarks(m), m["reactions"], m["end"],
+					slices.Contains(m.texts("mentions"), command.Everybody), m["annotations"]))
 			}
 		}
 		return strings.Join(lines, ", ")
 	}
-	export := c.read(c.operatorToken(), "room.export", params).body
-	r := target.send(target.operatorToken().secret, "POST /rooms/"+c.room+"/import", "application/x-ndjson", export)
-	if !r.isOK() {
-		c.violate("an export cannot be imported", "%s/%s: %s", c.ns, c.room, r.body)
-	} else if original, imported := describe(c.scene), describe(target); original != imported {
-		c.violate("a room and its imported export differ", "%s/%s:\n%s\n%s", c.ns, c.room, original, imported)
-	}
-	release := target.request(target.operatorToken().secret, "DELETE /rooms/{room}/hold", params).result()
-	if r.isOK() && release["changed"] != c.roomNamed(c.room).isHeld {
-		c.violate("a room and its imported export differ in their hold", "%s/%s", c.ns, c.room)
-	}
-	target.request(target.operatorToken().secret, "DELETE /rooms/{room}", params)
+	parent := c.roomNamed(c.room).parent
+	c.withImported(target, parent, func() {
+		c.withImported(target, c.room, func() {
+			if original, imported := describe(c.scene), describe(target); original != imported {
+				c.violate("a room and its imported export differ", "%s/%s:\n%s\n%s", c.ns, c.room, original, imported)
+			}
+			if parent != "" {
+				target.compareWithParent(c.room, parent)
+			}
+		})
+	})
 	sim.Sleep(c.t, time.Second)
+}
+
+// withImported imports the operator's export of a room into the target, calls check, and deletes the room there.
+// Without a room it only calls check.
+func (s scene) withImported(target scene, room string, check func()) {
+	if room == "" {
+		check()
+		return
+	}
+	params, token := object{"room": room}, target.operatorToken().secret
+	export := s.read(s.operatorToken(), "room.export", params).body
+	r := target.send(token, "POST /rooms/"+room+"/import", "application/x-ndjson", export)
+	if r.isOK() {
+		check()
+	} else {
+		s.violate("an export cannot be imported", "%s/%s: %s", s.ns, room, r.body)
+	}
+	release := target.request(token, "DELETE /rooms/{room}/hold", params).result()
+	if r.isOK() && release["changed"] != s.roomNamed(room).isHeld {
+		s.violate("a room and its imported export differ in their hold", "%s/%s", s.ns, room)
+	}
+	target.request(token, "DELETE /rooms/{room}", params)
 }

@@ -29,6 +29,7 @@ var (
 	seeds      = flag.Uint64("walk.seeds", 1, "the number of seeds, with -walk.seed")
 	duration   = flag.Duration("walk.duration", 0, "walk new seeds for this time")
 	shrinkTime = flag.Duration("walk.shrink", 0, "after a violation, look for a shorter walk for this time")
+	showsTally = flag.Bool("walk.tally", false, "print how often each call was tried, and how often it succeeded")
 	collects   = flag.Bool("walk.collect", false, "continue after a violation, and report each kind once for each seed")
 )
 
@@ -52,6 +53,11 @@ func TestWalk(t *testing.T) {
 		}
 	default:
 		run(1, scale.Of(shortWalk, wholeWalk))
+	}
+	if *showsTally {
+		for _, name := range sortedKeys(counts) {
+			t.Logf("%5d of %5d  %s", counts[name].successes, counts[name].tries, name)
+		}
 	}
 }
 

@@ -131,6 +131,8 @@ func (w *world) checkInvariants() {
 		scene{w, c, tenant}.checkRetention()
 		scene{w, c, home}.checkHolds()
 		scene{w, c, tenant}.checkHolds()
+		scene{w, c, home}.checkFamilies()
+		scene{w, c, tenant}.checkFamilies()
 		scene{w, c, tenant}.checkUserLimit()
 	}
 }
