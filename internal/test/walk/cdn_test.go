@@ -32,6 +32,16 @@ func (s scene) readerOf(caller *item, name string) (scene, *item) {
 // mustFit is false for a message that is larger than a whole first page. The page has it only if it compresses well.
 func mustFit(m object) bool { return len(fmt.Sprint(m["data"])) <= 16<<10 }
 
+// keyWithWholeHistory returns a service key that has not cleared its own history of a room, or nil.
+func (s scene) keyWithWholeHistory(room string) *item {
+	for _, key := range s.usable(ofKind(serviceKey)) {
+		if _, member := s.stored(room, key.user); member.Cleared == 0 {
+			return key
+		}
+	}
+	return nil
+}
+
 // compareFirstPage checks that the first page contains the newest messages and announcements of the history.
 // The live layout has no threads, so the page also contains their answers.
 func compareFirstPage(c *call) {
@@ -41,7 +51,10 @@ func compareFirstPage(c *call) {
 		if !page.isOK() {
 			return "", ""
 		}
-		backend := s.usable(ofKind(serviceKey))[0] // The operator may have cleared their own history.
+		backend := s.keyWithWholeHistory(c.room)
+		if backend == nil {
+			return "", ""
+		}
 		history := s.history(backend, c.room)
 		timeline := s.read(backend, "history", object{"room": c.room, "view": "timeline", "limit": 200})
 		all := append(history, filter(timeline.result().list("messages"), func(m object) bool {
