@@ -41,7 +41,7 @@ func (t *tx) annotate(c *command.Annotate) command.Result {
 	case t.get(streamKey(d.key, c.Seq)) != nil: // Its end is an edit, which would drop them even on hold.
 		return refused("message %d is a stream that is still open; annotate it after its end", c.Seq)
 	case c.IfVer != 0 && c.IfVer != f.Version():
-		detail := fmt.Sprintf("if_ver: the text has version %d; read the message again, and annotate that text", f.Version())
+		detail := fmt.Sprintf("the text has version %d, which is not if_ver; read the message again", f.Version())
 		return command.Result{Outcome: command.Outdated, Detail: detail}
 	case bytes.Equal(c.Data, f.Annotations):
 		done.Present = true

@@ -14,7 +14,8 @@ import (
 
 // bounds says what limits the work of each command. The size of a room, of a namespace or of the store must not.
 var bounds = map[string]string{
-	"a fixed number of records": `RoomSet Clear Decline Annotate SetChoices ReadThread Contact InboxRead SetRules Report Place
+	"a fixed number of records": `RoomSet Clear Decline Annotate SetChoices ReadThread Contact InboxRead SetRules
+		Report Place
 		SetRetention EndRetentionWait PutNamespace Hold
 		ResolveReport Secret Renew PutSettings PutDeviceKeys AddKeyPackages ClaimKeyPackage EndStream DropPush AddFile SetAvatar AbandonFile PlainComplete PlainForgetLoss Compare`,
 	"maxMentions, maxEdits and MaxFiles":            "Append FireWill",

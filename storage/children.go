@@ -3,6 +3,7 @@ package storage
 import (
 	"fmt"
 	"slices"
+	"sort"
 
 	"github.com/cockroachdb/pebble/v2"
 
@@ -108,7 +109,7 @@ func (t *tx) fillPage(child *draft, progress filling) {
 	parent := t.relative(child, child.settings.Parent)
 	users := t.usersAfter(parent, progress.After, MaxPageUsers)
 	for _, user := range users {
-		t.copyMember(child, user, t.member(parent, user), progress.Since)
+		t.copyMember(child, user, t.member(parent, user), &progress)
 	}
 	if len(users) < MaxPageUsers {
 		t.del(fillingKey(child.key))
@@ -126,13 +127,11 @@ func (t *tx) copyToChildren(parent *draft, user string, was, is command.Member) 
 	}
 	for _, name := range parent.settings.Children {
 		child := t.relative(parent, name)
-		since := child.head.Seq
+		var progress *filling
 		if was.Role != "" && t.member(child, user).Role == "" { // The pages have not reached this member.
-			if progress := findRecord[filling](t, fillingKey(child.key)); progress != nil {
-				since = progress.Since
-			}
+			progress = findRecord[filling](t, fillingKey(child.key))
 		}
-		t.copyMember(child, user, is, since)
+		t.copyMember(child, user, is, progress)
 	}
 }
 
@@ -140,8 +139,9 @@ func hasSameRights(a, b command.Member) bool {
 	return a.Role == b.Role && a.Muted == b.Muted && a.Banned == b.Banned
 }
 
-// copyMember gives a user of a child the rights that they have in its parent. A new membership begins after since.
-func (t *tx) copyMember(child *draft, user string, inParent command.Member, since uint64) {
+// copyMember gives a user of a child the rights that they have in its parent. progress is nil, unless the user
+// was a member of the parent before the child.
+func (t *tx) copyMember(child *draft, user string, inParent command.Member, progress *filling) {
 	was := t.member(child, user)
 	if was.Role == "" && t.deleted(child.key.NS, user) { // The deletion may have passed the user's list already.
 		inParent.Role = ""
@@ -152,7 +152,10 @@ func (t *tx) copyMember(child *draft, user string, inParent command.Member, sinc
 	m, joins, leaves := was, was.Role == "" && inParent.Role != "", was.Role != "" && inParent.Role == ""
 	if joins {
 		child.changeSettings().Members++
-		m = child.arriving(command.Member{Since: since, At: t.now})
+		m = child.arriving(command.Member{Since: child.head.Seq, At: t.now})
+		if progress != nil {
+			m.Since = progress.Since
+		}
 	} else if leaves {
 		child.changeSettings().Members--
 		t.keepCleared(child, user, was)
@@ -160,15 +163,34 @@ func (t *tx) copyMember(child *draft, user string, inParent command.Member, sinc
 	}
 	m.Role, m.Muted, m.Banned = inParent.Role, inParent.Muted, inParent.Banned
 	t.setMember(child, user, m)
-	if joins {
-		t.mark(child, user).N = t.countUpTo(child, since)
-	}
 	if m.Role != was.Role {
 		t.queueFollowUp(&outboxItem{
 			Room: child.key, User: user, Role: m.Role, Seq: m.First(), At: m.At, Quiet: !joins && !leaves,
 		})
 	} else if m.Role != "" {
 		t.changeRow(child, user)
+	}
+	if joins && progress != nil {
+		t.mark(child, user).N = t.countUpTo(child, m.Since)
+		t.revealImported(child, user, inParent.At)
+	}
+}
+
+// revealImported lets a new member of a child that hides its history read what was imported into it from the time after
+// they joined the parent. Their mark stays, and so does the entry at which delivery begins.
+func (t *tx) revealImported(child *draft, user string, joinedAt int64) {
+	m, h := t.member(child, user), &child.head
+	if !m.IsHidden || joinedAt == 0 {
+		return
+	}
+	imported := int(h.Index(m.Since + 1))
+	first := sort.Search(imported, func(i int) bool {
+		e := t.entry(child, h.At(uint64(i)))
+		return e != nil && e.TS > joinedAt
+	})
+	if first < imported {
+		m.Since = h.At(uint64(first)) - 1
+		t.setMember(child, user, m)
 	}
 }
 

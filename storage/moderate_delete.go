@@ -41,8 +41,8 @@ func bulkDeletionKey(k RoomKey, action uint64) []byte {
 	return kv.AppendNumber(key(prefixBulkDeletion, k.NS, k.Room), action)
 }
 
-// beginBulkDeletions stores the records for a room and its children, if the action asks for them. It returns the seconds
-// that they cover, and the children that are on hold.
+// beginBulkDeletions stores the records for a room and its children, if the action asks for them. It returns the
+// seconds that they cover, and the children that are on hold.
 func (t *tx) beginBulkDeletions(d *draft, c *command.Moderate, action *Entry) (seconds int64, held []command.Refusal) {
 	isClear := c.Act == command.ActClear
 	if c.DeleteSeconds <= 0 || (c.Act != command.ActMute && c.Act != command.ActBan && !isClear) {

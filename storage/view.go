@@ -190,8 +190,8 @@ func (v View) Message(seq uint64) *Entry {
 	return nil
 }
 
-// AfterMessage returns the seq after the newest message up to an entry, or the room's first if that message is gone. Its
-// reads grow only with the logarithm of the entries in between, such as joins.
+// AfterMessage returns the seq after the newest message up to an entry, or the room's first if that message is gone.
+// Its reads grow only with the logarithm of the entries in between, such as joins.
 func (v View) AfterMessage(h *Head, e *Entry) (seq uint64, err error) {
 	var found *Entry
 	sort.Search(int(h.Index(e.Seq+1)), func(i int) bool {

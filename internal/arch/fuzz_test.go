@@ -67,7 +67,8 @@ var fuzzedBy = map[string]string{
 // exact contains decoders that only compare the text with a fixed set of names. They need no fuzz target.
 var exact = []string{
 	"storage/command.ParseRoomKind", "storage/command.ParseGuestAccess", "storage/command.ParseStateBy", "storage/command.ParseBeforeSend",
-	"storage/command.ParseNotify", "storage/command.parseName", "chat/files/picture.Decodes",
+	"storage/command.ParseNotify", "storage/command.ParseMentionAll", "storage/command.parseName",
+	"chat/files/picture.Decodes",
 	"chat/files/picture.decodeByVips", // passes the bytes to another program
 }
 

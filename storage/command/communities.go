@@ -6,8 +6,8 @@ import (
 	"github.com/madang-chat/madang/storage/since"
 )
 
-// ChangeMembers invites or removes the first of Users, as far as the limit of one command allows. Only admins may do so.
-// Result.Count has the number of users that it has handled, and Result.Refusals names those that it has refused.
+// ChangeMembers invites or removes the first of Users, as far as the limit of one command allows. Only admins may do
+// so. Result.Count has the number of users that it has handled, and Result.Refusals names those that it has refused.
 type ChangeMembers struct {
 	Room       RoomKey  `cbor:"1,keyasint"`
 	By         Actor    `cbor:"2,keyasint"`

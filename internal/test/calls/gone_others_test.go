@@ -30,8 +30,8 @@ var ownWrites = []write{
 }
 
 // ofErased matches the lines that belong to zelda, with the one file of the rooms, and those that count lines.
-var ofErased = regexp.MustCompile(`\{"entry":\{[^{]*"from":\{"user":"zelda|"key":"[kl]"|\{"(file|bytes|end)"|` +
-	`\{"(contact|reaction|member|mark|thread_mark)":\{[^}]*"user":"zelda"`)
+var ofErased = regexp.MustCompile(`\{"entry":\{[^{]*"from":\{"user":"zelda|"key":"[kl]"|` +
+	`\{"(file|bytes|end|annotation)"|\{"(contact|reaction|member|mark|thread_mark)":\{[^}]*"user":"zelda"`)
 
 // mayChange matches the parts of other lines that name an erased user, count what they wrote, or follow from a new write.
 var mayChange = regexp.MustCompile(strings.Join([]string{

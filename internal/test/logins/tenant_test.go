@@ -121,7 +121,8 @@ func (s *stage) shape(c *mqtttest.Client, r role, ns, op string) string {
 	var answer map[string]any
 	if strings.Contains(op, " ") {
 		var status int
-		if status, answer = s.ask(r, op, params); status >= 300 {
+		status, answer = s.ask(r, op, params)
+		if status >= 300 {
 			return verdict(status, answer)
 		}
 	} else {
