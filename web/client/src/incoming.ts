@@ -44,7 +44,7 @@ const looks = { name: text, avatar: text }
 const person = { user: isText, ...looks }
 const from = shape(person)
 const failure = { code: isText, title: text, detail: text, retry_after: maybe(isNumber) }
-const described = { kind: isText, managed: flag, hold: flag, name: text, attributes: maybe(isObject) }
+const described = { kind: isText, managed: flag, hold: flag, name: text, attributes: maybe(isObject), parent: text }
 const head = shape({ seq: isCount, n: count, ts: isNumber, from: maybe(from), text, type: text, file: text, expires_at: time, silent: count })
 const logged = { seq: isCount, n: count, ts: isNumber, type: isText, from: shape({ ...person, role: text, level: maybe(isNumber) }) }
 
@@ -138,7 +138,7 @@ const kinds: Record<keyof Payloads, [number, Check]> = {
   'rooms/presence': [3, roomPresence],
   'rooms/occupancy': [3, shape({ users: isCount })],
   'rooms/receipts': [3, shape({ seq: isCount, delivered: isCount, ...person })],
-  'rooms/tally': [3, shape({ reactions: maybe(mapOf(mapOf(isCount))), cheer: maybe(mapOf(isCount)) })],
+  'rooms/tally': [3, shape({ reactions: maybe(mapOf(mapOf(isCount))), cheer: maybe(mapOf(isCount)), annotations: maybe(mapOf(shape({ ver: isCount }))) })],
   'rooms/stream': [3, shape({ seq: isCount, offset: isCount, text: isText })],
   'rooms/state': [4, shape({ key: isText, ver: isCount, ts: isNumber, from })],
   'rooms/live': [5, () => true], // any text

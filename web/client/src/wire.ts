@@ -35,11 +35,14 @@ export interface Entry {
   open?: true | undefined
   end?: StreamState['end']
   // Only pages of history have the following fields.
-  edited?: object
+  edited?: { seq: number }
+  annotations?: unknown
   reactions?: Record<string, number>
   mine?: string[]
   replies?: number
   answers?: Answers
+  /** Set by the library: the seq of the newest edit that it knows from the log or a tally. */
+  ver?: number | undefined
 }
 
 export interface Piece {
@@ -92,6 +95,8 @@ export interface Described {
   hold?: boolean
   name?: string
   attributes?: Record<string, unknown>
+  parent?: string
+  mention_all?: 'operators'
 }
 
 /** OwnFields differ between the readers of a room. Lists and room.get have them. */
@@ -140,6 +145,7 @@ export interface ListChanges {
 export interface RoomInfo extends Listed {
   notify_default?: Notify
   mute_reason?: string
+  quiet?: boolean
   announcement?: { seq: number; ts: number; from: From; data: { announcement?: unknown } }
 }
 
@@ -246,6 +252,13 @@ export interface StateValue {
 export interface Tally {
   reactions?: Record<number, Record<string, number>>
   cheer?: Record<string, number>
+  annotations?: Record<number, Annotated>
+}
+
+/** Annotated has the annotations of one version of a message's text. Without a value they were removed. */
+export interface Annotated {
+  ver: number
+  value?: unknown
 }
 
 export interface Notified {

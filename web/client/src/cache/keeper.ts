@@ -56,6 +56,10 @@ export class ChatKeeper implements Keeper {
   }
 
   received({ kind, owner, value }: RoomPacket): void {
+    if (kind === 'rooms/tally' && value.annotations) {
+      this.#room(owner)?.range?.annotate(value.annotations)
+      this.#changed(owner)
+    }
     if (kind !== 'rooms/msg') return
     const room = this.#room(owner)
     if (!room) return

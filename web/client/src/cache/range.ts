@@ -2,7 +2,7 @@ import type { Where } from '../keeper.js'
 import { Log } from '../room/log.js'
 import { expiryOf, isMessage, rowOf, type Row } from '../room/row.js'
 import { isObject } from '../shape.js'
-import type { Entry, Page } from '../wire.js'
+import type { Annotated, Entry, Page } from '../wire.js'
 
 const mostRows = 1000
 
@@ -89,11 +89,17 @@ export class Range {
       log.apply(entry)
     }
     log.skip(upTo)
+    log.annotate()
     this.#bounds.seen = log.seen
     this.#bounds.tail = Math.max(this.#bounds.tail, log.seen)
     if (log.hasOlder) this.#raise(log.rows[0]?.entry.seq ?? 0) // the log has dropped rows above its limit
     this.#rows = undefined
     this.#hasSummary = false
+  }
+
+  annotate(tallied: Record<number, Annotated>): void {
+    this.#load().annotate(tallied)
+    this.#rows = undefined
   }
 
   /** merge replaces the rows that a page covers. The page extends the range at its old end; only apply adds newer rows. */

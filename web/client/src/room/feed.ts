@@ -217,6 +217,10 @@ export class ChatFeed extends Emitter implements Feed {
     for (const root of this.log.threads) {
       if (root.answers?.unread) this.#recount(root) // another device may have read them
     }
+    if (this.log.rows.some(({ entry }) => entry.annotations)) { // The backend uses annotations, and sync does not return them.
+      const put = (page: Page) => { for (const row of this.log.rows) this.log.replace(row, page) }
+      this.#inTurn(() => this.load(() => this.history.page({}), put)).catch(() => {}) // it fails only without access
+    }
     this.#settle()
   }
 
@@ -317,6 +321,7 @@ export class ChatFeed extends Emitter implements Feed {
       const row = this.log.row(target)
       if (row) this.log.react(row, data, true)
     }
+    this.log.annotate()
     this.refresh()
   }
 

@@ -1,5 +1,5 @@
-import type { Entry, Page } from '../wire.js'
-import { isMessage, reactionsOf, rowOf, withEdit, withoutContent, withReaction, type Row } from './row.js'
+import type { Annotated, Entry, Page } from '../wire.js'
+import { isMessage, reactionsOf, rowOf, versionOf, withEdit, withoutContent, withReaction, type Row } from './row.js'
 
 const maxRows = 1000
 const abovePlace = 100 // So many rows stay above the reader's place, which fills any screen.
@@ -36,6 +36,7 @@ export class Log {
   readonly #bySeq = new Map<number, Row>()
   #arrived: Entry[] | undefined // while a page is loaded
   #held: Entry[] | undefined
+  readonly #annotated = new Map<string, Annotated>() // by seq; they wait for their message, or for a page that may be older
 
   constructor(readonly owner: LogOwner) {}
 
@@ -64,6 +65,7 @@ export class Log {
     this.root = undefined
     this.seen = 0
     this.#held = undefined
+    this.#annotated.clear()
   }
 
   /** load asks for a page and collects the entries that arrive meanwhile, since the page may not include them. */
@@ -160,6 +162,18 @@ export class Log {
     const own = row.reactions.filter(({ mine }) => mine).map(({ emoji }) => emoji)
     row.reactions = reactionsOf(counts, own)
     this.owner.touched(row)
+  }
+
+  /** annotate applies the annotations of a tally, and those that wait. Call it again after new entries and pages. */
+  annotate(tallied: Record<number, Annotated> = {}): void {
+    for (const pair of Object.entries(tallied)) this.#annotated.set(...pair)
+    for (const [seq, { ver, value }] of this.#annotated) {
+      if (!this.#arrived && Number(seq) <= this.seen) this.#annotated.delete(seq)
+      const row = this.row(Number(seq))
+      if (!row || row.deleted || ver < versionOf(row.entry)) continue
+      row.entry = { ...row.entry, ver, annotations: value }
+      this.owner.touched(row)
+    }
   }
 
   #fold(entry: Entry): void {

@@ -44,6 +44,7 @@ export function messageOf(stored: Row, changes: readonly Item[], scene: Scene, s
     ...entry.silent && { silent: true },
     files: filesOf(entry.files).map((file, i) => sending?.local ? { ...file, local: sending.local[i] } : file),
     meta: isObject(entry.meta) ? entry.meta : undefined,
+    ...isObject(entry.annotations) && { annotations: entry.annotations },
     event: entry.type === 'system' ? eventOf(entry.data, people) : undefined,
     edited: row.edited,
     deleted: row.deleted,

@@ -48,8 +48,17 @@ export function rowOf(entry: Entry, asOf = entry.seq): Row {
   }
 }
 
-/** withEdit returns a message after an edit. It keeps the mentions and the meta unless the edit has some. */
-export function withEdit(entry: Entry, { data, mentions, meta, end }: Pick<Entry, 'data' | 'meta' | 'end'> & { mentions?: string[] | undefined }): Entry {
+type Edit = Pick<Entry, 'data' | 'meta' | 'end'> & { seq?: number; mentions?: string[] | undefined }
+
+/** versionOf returns the seq of the newest known edit of a message, or 0. */
+export const versionOf = ({ ver, edited }: Entry): number => ver ?? edited?.seq ?? 0
+
+/**
+ * withEdit returns a message after an edit. It keeps the mentions and the meta unless the edit has some. It drops the
+ * annotations, unless they have overtaken the edit.
+ */
+export function withEdit(entry: Entry, { seq = Infinity, data, mentions, meta, end }: Edit): Entry {
+  if (seq > versionOf(entry)) entry = { ...entry, ver: seq, annotations: undefined }
   return asStored({ ...entry, data, encoding: undefined, open: undefined, end, ...mentions && { mentions }, ...meta !== undefined && { meta } })
 }
 
@@ -58,7 +67,7 @@ export function withoutContent(entry: Entry): Entry {
   const from = { ...entry.from }
   delete from.role
   delete from.level
-  return { ...entry, from, data: {}, encoding: undefined, files: undefined, mentions: [], meta: undefined }
+  return { ...entry, from, data: {}, encoding: undefined, files: undefined, mentions: [], meta: undefined, annotations: undefined }
 }
 
 /** asStored returns the entry as the broker stores it: the data of type text is an object. So is that of files without any. */

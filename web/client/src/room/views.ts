@@ -160,10 +160,11 @@ export class Views implements ThreadOwner {
     for (const feed of this.#all) feed.storedItem(item)
   }
 
-  tallied({ reactions }: Tally): void {
-    if (!reactions) return
+  tallied({ reactions, annotations }: Tally): void {
+    if (!reactions && !annotations) return
     for (const feed of this.#open) {
-      for (const [seq, counts] of Object.entries(reactions)) feed.log.tally(Number(seq), counts)
+      for (const [seq, counts] of Object.entries(reactions ?? {})) feed.log.tally(Number(seq), counts)
+      feed.log.annotate(annotations)
       feed.refresh()
     }
   }

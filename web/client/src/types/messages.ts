@@ -27,6 +27,8 @@ export interface Message {
   readonly encoding?: 'base64'
   readonly files: readonly MessageFile[]
   readonly meta: Readonly<Record<string, any>> | undefined
+  /** What the app's backend has attached, such as a link preview. Users cannot write it, and an edit drops it. */
+  readonly annotations?: Readonly<Record<string, unknown>>
   /** Set for the type system, which only the timeline has. */
   readonly event: RoomEvent | undefined
   readonly silent?: true
@@ -42,6 +44,7 @@ export interface Message {
   readonly thread: number | undefined
   /** Set if this is the first message of a thread. */
   readonly answers: Answers | undefined
+  /** The ids of the mentioned users. all~ stands for the whole room. */
   readonly mentions: readonly string[]
   readonly reactions: readonly { emoji: string; count: number; mine: boolean }[]
   /** Receipts exist in rooms of at most 100 members. They leave out the writer, the user, and later members who have not read on. */
