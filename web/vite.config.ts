@@ -1,7 +1,7 @@
 // Builds one part of dist for each mode. A page is a build of its own, so that it starts with one script and one style sheet.
 // Files directly in lib keep their addresses in later versions. All that they and the pages load is in lib/hashed.
 import { defineConfig, type Plugin, type Rolldown, type UserConfig } from 'vite'
-import { brotli, copies, earlyMessenger, imports, lettersInHashes, offlineDigests, offlineList, onlyLexer, recovery, source, withoutBots, withoutRenderers, withoutSmallParts, worker } from './scripts/app-files.ts'
+import { brotli, copies, earlyMessenger, imports, lettersInHashes, offlineDigests, offlineList, onlyLexer, recovery, source, withoutAccountLists, withoutBots, withoutRenderers, withoutSmallParts, worker } from './scripts/app-files.ts'
 import { cleanDist } from './scripts/clean-dist.ts'
 import { emojiData } from './scripts/emoji-data.ts'
 import { mqttLicenses } from './scripts/mqtt-licenses.ts'
@@ -101,13 +101,13 @@ const standIns: Plugin = {
 
 function panel(): UserConfig {
   const translation = earlyTranslation('new URLSearchParams(location.search).get("lang")')
-  return page('panel', 'support/panel', [standIns, translation], [{ name: 'later', test: /\/ui\/(card\.|files\/)|fast-blurhash/ }])
+  return page('panel', 'support/panel', [standIns, withoutAccountLists, translation], [{ name: 'later', test: /\/ui\/(card\.|files\/)|fast-blurhash/ }])
 }
 
 function inbox(): UserConfig {
   const files = [worker('support/inbox/worker.ts', 'support/inbox/worker.js'), copies('support/inbox', 'support/inbox', ['manifest.webmanifest'])]
   // Small parts that load later compress better together.
-  return page('inbox', 'support/inbox', [withoutRenderers, ...files], [{ name: 'later', test: /\/ui\/(password\/|sign-on\/(form|attempt|texts)|name-lists\.)|\/(ui|src)\/files\/|\/src\/push\/|fast-blurhash/ }])
+  return page('inbox', 'support/inbox', [withoutRenderers, withoutAccountLists, ...files], [{ name: 'later', test: /\/ui\/(password\/|sign-on\/(form|attempt|texts)|name-lists\.)|\/(ui|src)\/files\/|\/src\/push\/|fast-blurhash/ }])
 }
 
 // The loader is a classic script, which a site of any origin can load without CORS. The example shop has no build step.

@@ -91,6 +91,16 @@ export const withoutBots: Plugin = {
   load: id => /\/client\/src\/(handler|room\/stream-writer)\.ts$/.test(id) ? 'throw new Error("Pages lack this part.")' : undefined,
 }
 
+// withoutAccountLists leaves out the library's lists of contacts, devices and the like, for a page that shows none of them.
+export const withoutAccountLists: Plugin = {
+  name: 'without-account-lists',
+  enforce: 'pre',
+  transform: (code, id) =>
+    id === source('client/src/account/account.ts')
+      ? code.replace(/new \w+List\(.*/g, '{ invalidate() {}, marked() {} }')
+      : undefined,
+}
+
 // onlyLexer removes the default instance of marked, whose side effects would keep the HTML renderer in a build.
 export const onlyLexer: Plugin = {
   name: 'only-lexer',
