@@ -2,8 +2,10 @@
 
 export * from './colors.js'
 export * from './links.js'
+export * from './mentions.js'
 export * from './previews.js'
 export * from './problems.js'
 export * from './rights.js'
+export * from './room-list.js'
 export * from './runs.js'
 export * from './texts.js'

@@ -1,6 +1,8 @@
 // Finds web and mail addresses in text.
 
 import { find } from 'linkifyjs'
+import type { Message } from '../types/index.js'
+import { cut } from './previews.js'
 
 export interface TextLink {
   start: number
@@ -31,4 +33,25 @@ export function findLinks(text: string): TextLink[] {
     )
     .filter(({ type, start }) => type !== 'email' || text[start - 1] !== '@') // a mention of a user with such an id
     .map(({ start, end, href }) => ({ start, end, href: href.replace(/^\w+/, scheme => scheme.toLowerCase()) }))
+}
+
+/** LinkCard is the preview of a link. Each text may be empty. */
+export interface LinkCard {
+  /** Missing unless it is a safe address with http or https. */
+  url: string | undefined
+  host: string
+  title: string
+  description: string
+}
+
+/** linkCardOf reads annotations.link, whose values can have any type. It returns undefined if there is nothing to show. */
+export function linkCardOf({ annotations }: Pick<Message, 'annotations'>): LinkCard | undefined {
+  const link = Object(annotations?.['link']) as Record<string, unknown>
+  const textOf = (key: string) => (typeof link[key] === 'string' ? link[key].trim() : '')
+  const url = textOf('url')
+  const host = (isSafeAddress(url) && /^https?:\/\/([^/?#]+)/i.exec(url)?.[1]) || ''
+  const title = cut(textOf('title'), 200, '…')
+  const description = cut(textOf('description'), 300, '…')
+  if (!host && !title && !description) return undefined
+  return { url: host ? url.replace(/^\w+/, scheme => scheme.toLowerCase()) : undefined, host, title, description }
 }

@@ -68,6 +68,11 @@ export function canRestrict(
   return canModerate && isPerson && from.id !== user && role !== 'admin' && rank > rankOf(role)
 }
 
+/** canMentionAll reports whether a new message outside a thread may mention the whole room. One-to-one rooms do not offer it. */
+export function canMentionAll(room: Room, rules: Rules): boolean {
+  return !room.peer && (rightsOf(room, rules).canModerate || (room.role !== undefined && room.mentionAll === 'members'))
+}
+
 /** canJoin is false in a managed room, and until the kind of the room is known. */
 export function canJoin(room: Room): boolean {
   return !isInside(room) && room.kind !== undefined && !room.managed

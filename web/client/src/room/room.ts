@@ -19,6 +19,8 @@ const noPins: readonly number[] = []
 export class ChatRoom extends RoomState implements Room {
   get name(): string { return (this.managed && this.described?.name) || (this.peer?.name ?? (this.described?.name || this.id)) }
   get managed(): boolean { return this.described?.managed ?? false }
+  get parent(): string | undefined { return this.described?.parent }
+  get mentionAll(): Room['mentionAll'] { return this.described?.mention_all ?? 'members' }
   get kind(): Room['kind'] { return this.described?.kind }
   get members(): number | undefined { return (this.listed ?? this.#details)?.members }
   get attributes(): Room['attributes'] { return this.described?.attributes ?? noAttributes }

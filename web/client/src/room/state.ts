@@ -3,7 +3,7 @@ import type { Hub } from '../hub.js'
 import type { RoomPacket } from '../incoming.js'
 import { isObject } from '../shape.js'
 import { Alarm } from '../time.js'
-import type { Described, Entry, Head, Listed, Meta, ThreadMark } from '../wire.js'
+import type { Described, Entry, Head, Listed, Meta, RoomInfo, ThreadMark } from '../wire.js'
 import { Channel, smallRoom } from './channel.js'
 import { Listing } from './listing.js'
 import { Lists } from './lists.js'
@@ -18,6 +18,8 @@ const memberChanges = new Map([['joined', 1], ['invited', 1], ['left', -1], ['re
 
 // ms until a room loads rewritten messages. A deletion takes several steps, and a crowd spreads by 1 ms for each viewer.
 const reloadPause = { least: 300, most: 10_000 }
+
+const quietLifetime = 25_000 // ms until the lists of a quiet room's users are stale, since no packet reports their changes
 
 /** Watcher is a view with subscriptions of its own. */
 export interface Watcher {
@@ -41,6 +43,7 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
   protected described: Described | undefined // the name stays when the user has left
   protected meta: Meta | undefined
   readonly #nextReload = new Alarm(() => { this.#reloadRewritten() })
+  readonly #usersExpiry = new Alarm(() => { void this.#expireUsers() })
   #isReloadDue = false
   readonly #watchers = new Set<Watcher>()
   #head = 0 // seq of the last packet on the topic head
@@ -50,7 +53,7 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
   constructor(id: string, protected readonly hub: Hub) {
     super()
     const changed = () => { this.changed() }
-    this.channel = new Channel(id, hub)
+    this.channel = new Channel(id, hub, () => { if (this.described?.managed) this.#usersExpiry.set(quietLifetime) })
     this.lists = new Lists(this.channel, changed)
     this.presence = new Presence(hub.people)
     this.values = new Values(hub.people)
@@ -127,13 +130,14 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
     this.listing.take(row, isNew)
     this.#counted = row?.head ?? 0
     this.described = row ?? this.described
+    this.channel.parent = this.described?.parent
     if (row && this.meta && !this.isShown) { // Only a shown room gets meta.
       this.meta = { ...this.meta, frozen: !!row.frozen, hold: !!row.hold, max_length: row.max_length ?? 0, no_files: !!row.no_files }
     }
     if (old && !row) this.views.forget()
     if (row?.kind === 'direct' && row.peer && row.members < (old?.members ?? 0)) this.#hasNewPeer = false // a direct room has no event
     if (old?.role !== row?.role || old?.members !== row?.members) this.#membersChanged()
-    if (old?.notify !== row?.notify) this.lists.settingsChanged()
+    if (old?.notify !== row?.notify || row?.parent && old?.muted !== row.muted) this.lists.settingsChanged()
     if (old?.visible_from === row?.visible_from) return
 
     this.views.refresh()
@@ -249,6 +253,7 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
     if (old) this.lists.settingsChanged()
     this.meta = meta
     this.described = meta
+    this.channel.parent = meta.parent
     if ((old?.history === 'joined') !== (meta.history === 'joined')) this.views.renamed() // The receipts depend on it.
     if (!old || old.rewrites === meta.rewrites || this.#isReloadDue) return
     this.#isReloadDue = true
@@ -314,6 +319,14 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
     if (old.members > smallRoom) return
     this.lists.eventHappened()
     this.listing.membersChanged()
+  }
+
+  /** expireUsers reloads the lists that are in use, which sets the alarm again. Only room.get says whether a room is quiet. */
+  async #expireUsers(): Promise<void> {
+    const info = await this.channel.read<RoomInfo>('room.get').catch(() => undefined)
+    if (!info?.quiet) return
+    this.listing.counted(info.members)
+    this.#membersChanged()
   }
 
   #membersChanged(): void {

@@ -15,6 +15,10 @@ export interface Room extends Events<{ change: void; cheer: Readonly<Record<stri
   readonly kind: 'public' | 'private' | 'direct' | undefined
   /** The app's backend sets the members, name and attributes of a managed room. */
   readonly managed: boolean
+  /** The id of the room whose members, roles, mutes and bans this one has. The methods that change them act on that room. */
+  readonly parent: string | undefined
+  /** Who may mention the whole room with all~. */
+  readonly mentionAll: 'members' | 'operators'
   /** The other user of a direct room, or of a managed room with two members. In the user's room with themselves it is the user. */
   readonly peer: User | undefined
   /** The other user of a direct room was deleted, so the room accepts no more messages. */
