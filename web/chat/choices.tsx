@@ -17,7 +17,8 @@ export async function markUnread(app: AppState, room: Room): Promise<void> {
 }
 
 // RoomChoices belongs inside an element of the class "menu". It is empty for a visitor of the room.
-export function RoomChoices({ chat, room }: { chat: Chat; room: Room }) {
+// "Mark as read" covers the counted rooms, such as the children of a folded parent.
+export function RoomChoices({ chat, room, counted = [room] }: { chat: Chat; room: Room; counted?: readonly Room[] }) {
   const app = useApp()
   const texts = useTexts()
   useChanges(room)
@@ -31,6 +32,7 @@ export function RoomChoices({ chat, room }: { chat: Chat; room: Room }) {
     const { Notifications } = await loadPart(() => import('./room-notifications'), 'Notifications')
     await showDialog(t.notifications, close => <Notifications room={room} close={close} />)
   }
+  const unread = counted.filter(one => one.unread > 0 || one.mentions > 0 || one.markedUnread)
   const unhide = () => room.arrange({ hidden: false })
   const hide = async () => {
     await room.arrange({ hidden: true })
@@ -45,8 +47,8 @@ export function RoomChoices({ chat, room }: { chat: Chat; room: Room }) {
       <MenuItem icon={room.notify === 'all' ? 'bell' : 'bellOff'} label={t.notifications} run={chooseNotifications}>
         <span class="menu-value">{t.level[room.notify]}</span>
       </MenuItem>
-      {room.unread > 0 || room.mentions > 0 || room.markedUnread
-        ? <MenuItem icon="checks" label={t.markRead} run={() => { room.markRead(undefined, { threads: true }) }} />
+      {unread.length > 0
+        ? <MenuItem icon="checks" label={t.markRead} run={() => { for (const one of unread) one.markRead(undefined, { threads: true }) }} />
         : <MenuItem icon="unread" label={t.markUnread} run={() => markUnread(app, room)} />}
       {!app.route.onlyRoom.value && (
         <>

@@ -1,8 +1,8 @@
 // The keys that work anywhere in the app.
 import type { Chat } from '@madang/chat'
+import { isFolded, sectionsOf } from '@madang/chat/display'
 import { isComposing } from '../ui/escape'
 import type { AppState } from './context'
-import { sectionsOf } from './sections'
 
 function isTypingOutsideField({ key, target, ctrlKey, metaKey, altKey }: KeyboardEvent): boolean {
   return key.length === 1 && key !== ' ' && !ctrlKey && !metaKey && !altKey
@@ -55,7 +55,9 @@ export function listenToKeys({ keys, route, ui }: AppState, chat: Chat): () => v
     }
     const by = { ArrowUp: -1, ArrowDown: 1 }[event.key]
     if (!by || !event.altKey || route.onlyRoom.value) return
-    const rooms = sectionsOf(chat).active
+    const rooms = sectionsOf(chat.rooms).active.flatMap(({ room, children }) => (
+      [room, ...children.filter(child => !isFolded(chat, room.id) || child.id === route.openRoom.value)]
+    ))
     if (!rooms.length) return
     event.preventDefault()
     const index = rooms.findIndex(room => room.id === route.openRoom.value)

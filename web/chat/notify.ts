@@ -1,6 +1,7 @@
 // Notifications of the system. Where the node and the browser have push, the service worker shows them. Otherwise the page shows
 // its own while it is open and hidden. Browsers offer both on https and localhost, and Android only the first kind.
 import type { Chat, PushChoices, PushOptions, Room } from '@madang/chat'
+import { wholeRoom } from '@madang/chat/display'
 import { effect, signal, type ReadonlySignal } from '@preact/signals'
 import { keep, kept } from '../ui/memory'
 import { fullTitleOf } from './room-name'
@@ -11,6 +12,8 @@ export const canNotify = 'Notification' in window && window.isSecureContext && !
 
 // offerKey marks in chat.local that the user has answered the offer to turn on push.
 export const offerKey = 'push-offer'
+
+interface MentionPage { messages: { from: { user: string; name?: string }; mentions: string[] }[] }
 
 export class Notifier {
   private readonly showsOwn = signal(canNotify && kept('notify') !== null)
@@ -43,6 +46,7 @@ export class Notifier {
   watch(chat: Chat, lastLine: (room: Room) => string): () => void {
     const watchedFrom = performance.now()
     let shownUntil: number | undefined
+    const counts = new Map<string, number>() // of mentions, by room
     const stopMessages = chat.on('change', () => {
       if (chat.status !== 'online') return // Only a connection brings the node's time.
       const since = shownUntil ??= chat.now() - (performance.now() - watchedFrom)
@@ -50,6 +54,11 @@ export class Notifier {
       for (const room of fresh) {
         shownUntil = Math.max(shownUntil, room.last?.at ?? 0)
         if (room.notify === 'all') this.show(chat, room, lastLine(room))
+      }
+      for (const room of chat.rooms) {
+        const hasMore = room.mentions > (counts.get(room.id) ?? room.mentions)
+        counts.set(room.id, room.mentions)
+        if (hasMore && room.notify === 'mentions') this.showMentionOfAll(chat, room).catch(() => undefined) // the list shows the count
       }
     })
     const stopMentions = chat.on('notice', ({ type, room: id, by }) => {
@@ -64,6 +73,14 @@ export class Notifier {
       stopMentions()
       stopLanguage()
     }
+  }
+
+  // showMentionOfAll reads the newest mention, because one of the whole room causes no notice.
+  private async showMentionOfAll(chat: Chat, room: Room): Promise<void> {
+    if (!document.hidden || chat.push.state === 'on' || !this.isOn(chat)) return
+    const { messages: [newest] } = await chat.call<MentionPage>('history', { room: room.id, mention: chat.me.id, limit: 1 })
+    if (!newest?.mentions.includes(wholeRoom.id) || newest.mentions.includes(chat.me.id)) return
+    this.show(chat, room, this.texts.value.mentionedYou(newest.from.name ?? newest.from.user, room.name))
   }
 
   // shareLanguage makes the page's language that of pushes. It ignores changes of the choice, or two devices would take turns forever.

@@ -53,6 +53,7 @@ function Restrict(props: Question & { title: string; acted: () => void; close: (
     <DialogForm title={props.title} action={own[act].action} submit={submit} close={props.close} isDanger>
       {quote !== undefined && <Quote text={quote} />}
       <p>{own[act].effect}</p>
+      {room.parent && <p>{own.sharedEffect}</p>}
       <TimeChoice name="seconds" label={own.duration} times={durations} zero={own.untilLifted} />
       {!room.onHold && (
         <TimeChoice

@@ -9,6 +9,7 @@ import type { Actions } from '../ui/row-props'
 import { markUnread } from './choices'
 import { useApp } from './context'
 import { showForward } from './forward/opening'
+import { LinkCard } from './link-card'
 import type { Panel } from './panel-frame'
 import { showProfile } from './profile-card'
 import { showReport } from './report-opening'
@@ -26,7 +27,7 @@ export function useActions(chat: Chat, room: Room, intent: Signal<Intent | null>
   const hasLinks = useComputed(() => route.hasLinks).value
   const hasForward = host.enables('forward') && !isGuest
   return useMemo<Actions>(() => ({
-    ui, chat, room, me, isGuest, canModerate, VoiceNote,
+    ui, chat, room, me, isGuest, canModerate, VoiceNote, LinkCard,
     jump: seq => { route.goToMessage(room.id, seq) },
     reply: message => { intent.value = { kind: 'reply', message } },
     edit: message => { intent.value = { kind: 'edit', message } },

@@ -1,6 +1,6 @@
 // The text field below a timeline or a thread, or the reason why the user cannot write there.
 import type { Chat, Room, Thread, User } from '@madang/chat'
-import { canChange, isClosed } from '@madang/chat/display'
+import { canChange, canMentionAll, isClosed } from '@madang/chat/display'
 import type { Signal } from '@preact/signals'
 import { Composer, type Intent } from '../ui/composer'
 import { useFileLimits } from '../ui/files/hooks'
@@ -33,7 +33,7 @@ export function Foot({ chat, room, thread, intent, sent }: Props) {
       {room.slowMode > 0 && !canModerate && <p class="foot-note">{t.slowMode(durationOf(room.slowMode, t))}</p>}
       <Composer
         key={room.id} room={room} me={chat.me.id} thread={thread} limits={limits} recorder={recorder} intent={intent} sent={sent}
-        canEdit={message => canChange(chat, room, message)}
+        canEdit={message => canChange(chat, room, message)} canMentionAll={() => canMentionAll(room, chat.rules)}
       />
     </>
   )

@@ -1,6 +1,6 @@
 // The header of the open room: name, topic, presence and menu.
 import type { Chat, Room } from '@madang/chat'
-import { canJoin, headingOf, partnerOf } from '@madang/chat/display'
+import { canJoin, headingOf, parentNameOf, partnerOf } from '@madang/chat/display'
 import type { Signal } from '@preact/signals'
 import { useEffect, useRef } from 'preact/hooks'
 import { useFileLimits } from '../ui/files/hooks'
@@ -18,10 +18,11 @@ import type { Texts } from './texts'
 
 interface Props { chat: Chat; room: Room; panel: Signal<Panel | null> }
 
-function describeGroup(room: Room, t: Texts): string {
+function describeGroup(chat: Chat, room: Room, t: Texts): string {
   const members = room.members === undefined ? '' : t.members(room.members)
   const online = room.online > 1 ? t.online(room.online) : ''
-  return [[members, online].filter(Boolean).join(', '), topicOf(room)].filter(Boolean).join(' · ')
+  const parent = parentNameOf(chat, room) // It is isolated, or a Latin name would take the number out of an Arabic text.
+  return [parent && `\u2068${parent}\u2069`, [members, online].filter(Boolean).join(', '), topicOf(room)].filter(Boolean).join(' · ')
 }
 
 // usePeer returns the other user of a direct room. A stranger's presence becomes known when the first message creates the room.
@@ -70,7 +71,7 @@ function Title({ chat, room }: { chat: Chat; room: Room }) {
   const peer = usePeer(chat, room)
   const presence = usePresence(peer)
   const { kind, typing } = room
-  const about = room.peer ? [headingOf(room).subject, presence].filter(Boolean).join(' · ') : describeGroup(room, t)
+  const about = room.peer ? [headingOf(room).subject, presence].filter(Boolean).join(' · ') : describeGroup(chat, room, t)
   return (
     <>
       <RoomPicture chat={chat} room={room} online={peer?.online ?? false} small />

@@ -1,6 +1,6 @@
 // The name and picture of a room. The user's room with themselves has its own.
 import type { Chat, Room } from '@madang/chat'
-import { headingOf } from '@madang/chat/display'
+import { headingOf, parentNameOf } from '@madang/chat/display'
 import { pictureOf, RoomAvatar } from '../ui/avatar'
 import { inReadingOrder } from '../ui/content'
 import { Icon } from '../ui/icons'
@@ -13,8 +13,10 @@ export const titleOf = (chat: Chat, room: Room, t: Texts): string => (
   isSavedMessages(chat, room) ? t.savedMessages : room.peerDeleted ? t.deletedUser : inReadingOrder(headingOf(room).title, t)
 )
 
-// fullTitleOf adds the name of a managed room to that of its peer, for places with one line.
-export const fullTitleOf = (chat: Chat, room: Room, t: Texts): string => [titleOf(chat, room, t), headingOf(room).subject].filter(Boolean).join(' · ')
+// fullTitleOf adds the name of a managed room to that of its peer, or that of a parent to that of its child, for places with one line.
+export const fullTitleOf = (chat: Chat, room: Room, t: Texts): string => (
+  [titleOf(chat, room, t), headingOf(room).subject ?? parentNameOf(chat, room)].filter(Boolean).join(' · ')
+)
 
 export function RoomPicture({ chat, room, online = false, small = false }: { chat: Chat; room: Room; online?: boolean; small?: boolean }) {
   useChanges(room)

@@ -1,5 +1,6 @@
 // The list of rooms with search above it.
 import type { Chat, Room } from '@madang/chat'
+import { countsOf, parentNameOf, sectionsOf } from '@madang/chat/display'
 import { useSignal } from '@preact/signals'
 import { Icon } from '../ui/icons'
 import { useChanges } from '../ui/live'
@@ -13,10 +14,9 @@ import { NewButton } from './new-menu'
 import { NotifyOffer } from './notify-offer'
 import { ContactRequests, Invitations } from './requests'
 import { RoomPicture, titleOf } from './room-name'
-import { Badge, RoomRow } from './room-row'
+import { Badge, ParentRows, RoomRow } from './room-row'
 import { SearchField } from '../ui/search-field'
 import { useOffers } from './rights'
-import { sectionsOf } from './sections'
 import { Slot } from './slot'
 
 export function Rooms({ chat }: { chat: Chat }) {
@@ -58,9 +58,11 @@ function OwnRooms({ chat }: { chat: Chat }) {
   const t = useTexts()
   const { host } = useApp()
   const isArchiveOpen = useSignal(false)
-  const { active, archived } = sectionsOf(chat)
-  const unread = archived.reduce((sum, room) => sum + room.unread, 0)
-  const rows = (rooms: typeof active) => rooms.map(room => <RoomRow key={room.id} chat={chat} room={room} />)
+  const { active, archived } = sectionsOf(chat.rooms)
+  const { unread } = countsOf(archived.flatMap(({ room, children }) => [room, ...children]))
+  const rows = (groups: typeof active) => groups.map(({ room, children }) => children.length > 0
+    ? <ParentRows key={room.id} chat={chat} room={room} rooms={children} />
+    : <RoomRow key={room.id} chat={chat} room={room} parentName={parentNameOf(chat, room)} />)
   if (chat.status !== 'online' && chat.rooms.length === 0) {
     return <div class="nothing"><p role="status">{chat.status === 'offline' ? t.roomsLoadWhenOnline : t.loadingPart}</p></div>
   }

@@ -1,6 +1,6 @@
 // The field in which messages are written, with drafts, answers, edits and mentions.
 import type { Attachment, Draft, FileLimits, Message, Room, TextDraft, Thread, User } from '@madang/chat'
-import { excessOf, isForwarded } from '@madang/chat/display'
+import { excessOf, isForwarded, wholeRoom } from '@madang/chat/display'
 import { effect, useSignal, type Signal } from '@preact/signals'
 import type { ComponentChildren, RefObject } from 'preact'
 import { useId, useLayoutEffect, useMemo, useRef } from 'preact/hooks'
@@ -41,6 +41,7 @@ interface Props {
   intent: Signal<Intent | null> // Each composer has its own signal. Set it in reply and edit of the feed's Actions.
   sent: Signal<number>          // It counts the sent messages. Give the feed the same signal.
   canEdit?: (message: Message) => boolean // Without it, the up arrow edits no message.
+  canMentionAll?: () => boolean // Without it, no new message mentions the whole room.
   outlet?: { send(draft: TextDraft): { key: string } } // It takes new messages instead of the room or thread.
 }
 
@@ -57,7 +58,7 @@ export function Composer(props: Props) {
   )
 }
 
-function Field({ room, me, thread, label, gate, limits, recorder, intent, sent, canEdit, outlet }: Props) {
+function Field({ room, me, thread, label, gate, limits, recorder, intent, sent, canEdit, canMentionAll, outlet }: Props) {
   const ui = useUi()
   const t = useTexts()
   const view = thread ?? room.timeline
@@ -76,9 +77,12 @@ function Field({ room, me, thread, label, gate, limits, recorder, intent, sent, 
   const needsCodes = useSignal(false)
   const codes = usePart(() => import('./emoji-codes'), 'replaceCodes', needsCodes.value)
   const watchMask = useMaskNotice(view)
-  const mentions = useMemo(() => new Mentions(room, () => (
-    [...view.messages.filter(({ event }) => !event).map(({ from }) => from), ...room.people ?? []].filter(canBeMentioned)
-  )), [room, view])
+  const mentions = useMemo(() => new Mentions(room, () => {
+    const users = [...view.messages.filter(({ event }) => !event).map(({ from }) => from), ...room.people ?? []].filter(canBeMentioned)
+    const intended = intent.peek()
+    const hasAll = intended?.kind === 'edit' ? intended.message.mentions.includes(wholeRoom.id) : !thread && canMentionAll?.()
+    return hasAll ? [...users, wholeRoom] : users
+  }), [room, view])
   const suggestions = useMemo(() => new Suggestions(mentions, me), [mentions, me])
 
   const fit = () => {
@@ -135,12 +139,10 @@ function Field({ room, me, thread, label, gate, limits, recorder, intent, sent, 
     const intended = intent.peek()
     const hasFiles = picked.value.length > 0 && room.allowsFiles && intended?.kind !== 'edit'
     if (!text && !hasFiles && !editsCaption(intended)) return
+    if (intended?.kind === 'edit') change(intended.message, text)
     intent.value = null
     suggestions.show()
-    if (intended?.kind === 'edit') {
-      change(intended.message, text) // the draft returns to the field
-      return
-    }
+    if (intended?.kind === 'edit') return // the draft returns to the field
     if (hasFiles) void postFiles(text, intended?.message.seq, alsoToRoom.value)
     else post(text, intended?.message.seq, alsoToRoom.value)
     alsoToRoom.value = false
@@ -220,6 +222,7 @@ function Field({ room, me, thread, label, gate, limits, recorder, intent, sent, 
     if (now.kind !== 'edit') return undefined
     fill(textOf(now.message, t))
     mentions.learn('', now.message.mentions)
+    if (now.message.mentions.includes(wholeRoom.id)) mentions.pick(wholeRoom) // it wins over a user named "all"
     return () => { fill(ui.drafts.get(me, draftKey)) }
   }, [now])
 

@@ -40,9 +40,6 @@ export const previewOf = (message: Message, t: Texts): string => inReadingOrder(
 // mayHaveMarks reports whether a text can have Markdown. It is cheaper than reading that.
 export const mayHaveMarks = (text: string): boolean => /[*_~`[>\\|]|^ *(?:-|#+\s|\d+[.)]\s)/m.test(text)
 
-// mentionOf returns the name as it stands in a text. Its spaces do not end it.
-export const mentionOf = (name: string): string => `@${name.replaceAll(' ', '\u00a0')}`
-
 // languageOf returns the language of a text by its letters, for line breaks and screen readers. Korean breaks lines between words,
 // Japanese and Chinese between any letters.
 export function languageOf(text: string): string | undefined {

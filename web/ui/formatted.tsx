@@ -1,6 +1,6 @@
 // The text of a message with its formatting, links and mentions. It builds elements and never sets HTML.
 import type { Room, User } from '@madang/chat'
-import { cut, findLinks, firstLines } from '@madang/chat/display'
+import { cut, findLinks, findMentions, firstLines } from '@madang/chat/display'
 import { h, type ComponentChildren } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
 import { languageOf } from './content'
@@ -10,7 +10,6 @@ import { IconButton } from './icons'
 import { safeAddress } from './links'
 import { longestSection, parseMarkdown, sectionsOf, type Part } from './markdown'
 import { useMentioned } from './mentioned'
-import { findMentions } from './mentions'
 import { withPhoneNumbers } from './phone-numbers'
 
 const shownAtFirst = 3000 // a message can have 256 KiB

@@ -1,5 +1,6 @@
 // Finds out whom a message reaches. Its field mentions can have any ids, and the broker notifies only members.
 import type { List, Member, Room, User } from '@madang/chat'
+import { wholeRoom } from '@madang/chat/display'
 import { useEffect, useState } from 'preact/hooks'
 
 const trustedFor = 60_000 // ms
@@ -25,14 +26,14 @@ async function search(room: Room, text: string): Promise<List<Member> | undefine
 }
 
 async function membersAmong(room: Room, ids: readonly string[]): Promise<User[]> {
-  const first = await search(room, '')
-  const others = first?.hasMore ? await Promise.all(ids.map(id => search(room, id))) : []
-  return [first, ...others]
-    .flatMap(list => list?.items ?? [])
-    .flatMap(({ user }) => (ids.includes(user.id) ? user : []))
+  const named = ids.filter(id => id !== wholeRoom.id)
+  const first = named.length > 0 ? await search(room, '') : undefined
+  const others = first?.hasMore ? await Promise.all(named.map(id => search(room, id))) : []
+  const members = [first, ...others].flatMap(list => list?.items ?? []).map(({ user }) => user)
+  return [...members, wholeRoom].filter(({ id }) => ids.includes(id))
 }
 
-// useMentioned returns the members among the ids, as soon as the node has named them.
+// useMentioned returns the members and wholeRoom among the ids, as soon as the node has named the members.
 export function useMentioned(room: Room | undefined, ids: readonly string[] = []): readonly User[] {
   const [users, setUsers] = useState(nobody)
   useEffect(() => {

@@ -1,41 +1,16 @@
 // Finds out which users a text mentions. A mention is "@" with a user's name or id.
 import type { Room, User } from '@madang/chat'
-import { mentionOf } from './content'
+import { mentionOf, mentionsIn, startsWithName, wholeRoom } from '@madang/chat/display'
 
 const mostMentions = 50 // the broker's limit
-
-const code = /```[^]*?```|`[^`\n]*`/g
-// Chinese and Japanese have no space before a word.
-const mention = /(?:(?<![\p{L}\p{N}_.+/-])|(?<=[\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}]))@[^ \n\t]+/gu
 const typedId = /^@([\w.:@=|-]{0,59}\w)(?![\w.:@=|/-]*[\w/])/
-const afterName = /^(?:$|[님씨]|[^\p{L}\p{N}_.@-]|[.-]+(?![\p{L}\p{N}.-]))/u // the end, an honorific or punctuation
-// Korean particles end their word. Japanese ones and titles stand directly before the next word.
-const koreanParticles = /^(?:에게|한테|께서|[께이가은는을를와과도의아야랑만서]|하고){1,2}(?![\p{L}\p{N}])/u
-const japaneseParticle = /^(?:さん|さま|くん|ちゃん|から|[様君氏にへはがのともを])/u
-
-const mentionsIn = (text: string): string[] => text.replace(code, ' ').match(mention) ?? []
-
-function startsWithName(typed: string, name: string): boolean {
-  const rest = typed.slice(name.length)
-  return typed.slice(0, name.length).toLowerCase() === name.toLowerCase() &&
-    [afterName, koreanParticles, japaneseParticle].some(ending => ending.test(rest))
-}
-
-// findMentions returns the start and end of each place where a text names one of these users.
-export function findMentions(text: string, users: readonly User[]): [number, number][] {
-  const names = users.flatMap(({ id, name }) => [mentionOf(name), `@${id}`]).sort((a, b) => b.length - a.length)
-  return [...text.matchAll(mention)].flatMap(({ 0: typed, index }) => {
-    const name = names.find(known => startsWithName(typed, known))
-    return name ? [[index, index + name.length]] : []
-  })
-}
 
 // Mentions knows the users whom the writer of one composer may mean.
 export class Mentions {
   private readonly found = new Map<string, User>()  // by id, from searches
   private readonly picked = new Map<string, User>() // by the name in the text, from the suggestions
 
-  // nearby returns the users whom the page knows without a search.
+  // nearby returns the users whom the page knows without a search, and wholeRoom while the writer may mention it.
   constructor(private readonly room: Room, private readonly nearby: () => readonly User[]) {}
 
   // suggest returns the known users with this text in their name, or at the start of their id.
@@ -87,9 +62,11 @@ export class Mentions {
   }
 
   private userOf(typed: string): User | undefined {
-    const picked = [...this.picked].filter(([name]) => startsWithName(typed, name)).sort(([a], [b]) => b.length - a.length)
-    if (picked[0]) return picked[0][1]
     const known = this.known()
+    const picked = [...this.picked]
+      .filter(([name, user]) => startsWithName(typed, name) && (user !== wholeRoom || known.includes(user)))
+      .sort(([a], [b]) => b.length - a.length)
+    if (picked[0]) return picked[0][1]
     const fitting = known.filter(({ name }) => startsWithName(typed, mentionOf(name)))
     const named = fitting.filter(({ name }) => fitting.every(other => other.name.length <= name.length)) // a name can end like a particle
     return named.length === 1 ? named[0] : known.find(({ id }) => startsWithName(typed, `@${id}`))

@@ -134,6 +134,7 @@ function Bubble(props: RowProps) {
       {replyTo !== undefined && !deleted && <Quote seq={replyTo} quoted={quoted} actions={actions} />}
       {files.length > 0 && <Attached room={actions.room} view={view} message={message} VoiceNote={actions.VoiceNote} />}
       {files.length > 0 ? (text || own) && <div>{content}</div> : content}
+      {message.annotations && actions.LinkCard && <actions.LinkCard message={message} />}
       {inThread && message.meta?.['in_room'] === true && <span class="also-sent">{t.threadLink.alsoSent}</span>}
     </div>
   )

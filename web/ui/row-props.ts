@@ -34,6 +34,8 @@ export interface Actions {
   forward?: ((message: Message) => unknown) | undefined
   // VoiceNote is the player for voice notes. Without it, they show as audio files.
   VoiceNote?: ComponentType<VoiceNoteProps>
+  // LinkCard draws the link preview among a message's annotations.
+  LinkCard?: ComponentType<{ message: Message }>
   // markUnread flags the room and should close it. The feed of a thread does not offer it.
   markUnread?: (() => unknown) | undefined
 }

@@ -1,5 +1,6 @@
 // The members whom the composer offers after "@", and the emoji after ":".
 import type { User } from '@madang/chat'
+import { wholeRoom } from '@madang/chat/display'
 import { signal } from '@preact/signals'
 import { PersonAvatar } from './avatar'
 import { useTexts } from './context'
@@ -31,7 +32,7 @@ export class Suggestions {
     if (word === undefined) return
     this.timer = window.setTimeout(() => {
       this.mentions.search(word).then(users => {
-        if (this.word === word) this.offer(users, this.index.value ? this.chosen : undefined)
+        if (this.word === word) this.offer([...users, ...this.mentions.suggest(word).filter(user => user === wholeRoom)], this.index.value ? this.chosen : undefined)
       }, () => undefined) // the known users stay
     }, searchDelay)
   }
@@ -46,10 +47,11 @@ export class Suggestions {
     this.index.value = (this.index.value + by + count) % count
   }
 
-  // offer puts a user first whose id or name was typed in full, because Enter takes the first one.
+  // offer puts a user first whose id or name was typed in full, because Enter takes the first one. The whole room follows its equals.
   private offer(users: readonly User[], chosen?: User): void {
     const isExact = ({ id, name }: User) => Number([id, name].some(text => text.toLowerCase() === this.word?.toLowerCase()))
-    const shown = users.filter(({ id }) => id !== this.me).sort((a, b) => isExact(b) - isExact(a)).slice(0, mostShown)
+    const shown = users.filter(user => user.id !== this.me && user !== wholeRoom).sort((a, b) => isExact(b) - isExact(a)).slice(0, mostShown)
+    if (users.includes(wholeRoom)) shown.splice(isExact(wholeRoom) ? shown.filter(isExact).length : mostShown, 0, wholeRoom)
     if (shown.length + this.users.value.length > 0) this.users.value = shown
     this.index.value = Math.max(0, shown.findIndex(({ id }) => id === chosen?.id))
   }
@@ -63,9 +65,9 @@ export function SuggestionList({ id, suggestions, pick }: { id: string; suggesti
     <ul class="mentions" id={id} role="listbox" aria-label={users[0]?.emoji ? t.emoji : t.mention} onMouseDown={event => { event.preventDefault() }}>
       {users.map((user, i) => (
         <li key={user.id} id={`${id}-${i}`} role="option" aria-selected={i === suggestions.index.value} onClick={() => { pick(user) }}>
-          {user.emoji ? <span>{user.emoji}</span> : <PersonAvatar user={user} small />}
+          {user.emoji ? <span>{user.emoji}</span> : <PersonAvatar user={user === wholeRoom ? { ...user, name: '@' } : user} small />}
           {user.name}
-          <span>{user.emoji || (userFor(user.name) === user.id && !hasTwin(user)) ? '' : user.id}</span>
+          <span>{user === wholeRoom ? t.mentionAll : user.emoji || (userFor(user.name) === user.id && !hasTwin(user)) ? '' : user.id}</span>
         </li>
       ))}
     </ul>

@@ -1,6 +1,6 @@
 // The dialog in which a user chooses the rooms to forward a message to.
 import type { Chat, Draft, Message, Problem, Room } from '@madang/chat'
-import { excessOf, rightsOf, textOfData } from '@madang/chat/display'
+import { excessOf, rightsOf, sectionsOf, textOfData } from '@madang/chat/display'
 import { useSignal } from '@preact/signals'
 import { useLayoutEffect, useMemo } from 'preact/hooks'
 import { previewOf } from '../../ui/content'
@@ -12,7 +12,6 @@ import { useApp, useTexts } from '../context'
 import { DialogForm } from '../dialog-form'
 import { plainLine } from '../preview'
 import { fullTitleOf, RoomPicture } from '../room-name'
-import { sectionsOf } from '../sections'
 import { copyOf } from './copy'
 import styles from './styles.css?inline'
 import { useForwardTexts } from './texts'
@@ -40,7 +39,13 @@ export function Forward({ chat, message, close }: { chat: Chat; message: Message
     [],
   )
   // The order stays fixed, so that a new message cannot move another room under the pointer.
-  const rooms = useMemo(() => Object.values(sectionsOf(chat)).flat(), [chat, chat.rooms.length])
+  const rooms = useMemo(
+    () =>
+      Object.values(sectionsOf(chat.rooms))
+        .flat()
+        .flatMap(({ room, children }) => [room, ...children]),
+    [chat, chat.rooms.length],
+  )
 
   const nameOf = (room: Room) => fullTitleOf(chat, room, t)
   const obstacleIn = (room: Room) => {

@@ -1,6 +1,6 @@
 // One message of a live chat: badges, a coloured name and plain text.
 import type { Message, User } from '@madang/chat'
-import { cut, isForwarded, isService, textOfData } from '@madang/chat/display'
+import { cut, isForwarded, isService, textOfData, wholeRoom } from '@madang/chat/display'
 import { Component, createRef, type ComponentChildren } from 'preact'
 import { colourOf } from '../../ui/avatar'
 import { nameOf, summaryOf } from '../../ui/content'
@@ -56,7 +56,10 @@ export function hasRow(message: Message, extensions: Extensions): boolean {
 function mentions(message: Message, me: User, t: Texts): boolean {
   if (message.deleted || message.from.id === me.id || isGuestId(me.id)) return false
   const [, ...rests] = summaryOf(message, t).toLowerCase().split(`@${me.name.toLowerCase()}`)
-  return message.mentions.includes(me.id) || (me.name !== '' && rests.some(rest => !/^\w/.test(rest)))
+  return (
+    message.mentions.some(id => id === me.id || id === wholeRoom.id) ||
+    (me.name !== '' && rests.some(rest => !/^\w/.test(rest)))
+  )
 }
 
 interface RowProps extends Props {

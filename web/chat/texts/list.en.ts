@@ -3,6 +3,7 @@ import { count } from '../../ui/texts/en'
 
 export const list = {
   optionsOf: (room: string) => `Options for ${room}`,
+  roomsIn: (parent: string) => `Chats in ${parent}`,
   isPrivate: 'Private',
   isPublic: 'Public',
   isClosed: 'Closed',

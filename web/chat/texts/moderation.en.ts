@@ -10,6 +10,7 @@ export const moderationEn = {
     title: (who: string) => `Ban ${who}?`,
     effect: 'They’re removed from the room and can’t read or rejoin it.',
   },
+  sharedEffect: 'This applies to all chats that share these members.',
   duration: 'Duration',
   reason: 'Reason (optional, shown in the room)',
   untilLifted: 'Until lifted',

@@ -147,6 +147,7 @@ export const en = {
   save: 'Save',
   tooLong: (n: number) => `Too long by ${count(n, 'character', 'characters')}`,
   mention: 'People to mention',
+  mentionAll: 'Notify everyone',
   youAreMuted: (end: string) => `You can’t send messages because you’re muted in this room${until(end)}.`,
   masked: 'Some words or links aren’t allowed here, so they were replaced with *.',
 
