@@ -21,15 +21,17 @@ export function LeaveItem({ room, onLeft }: { room: Room; onLeft?: () => void })
   return <MenuItem icon="logOut" title={t.leave} isDanger action={() => { confirm(t.leaveAsk(room.name), t.leave, leave) }} />
 }
 
-export function RoomMenu({ room, title }: { room: Room; title: string }) {
+/** "Mark as read" covers the counted rooms, such as the children of a folded parent. */
+export function RoomMenu({ room, title, counted }: { room: Room; title: string; counted: readonly Room[] }) {
   const t = useTexts()
   const isPinned = room.pinnedAt !== undefined
   const isMuted = isSilent(room)
+  const unread = counted.filter(one => one.unread > 0 || one.markedUnread)
   return (
     <>
       <Section title={title} />
-      {room.unread > 0 || room.markedUnread
-        ? <MenuItem icon="check" title={t.markRead} action={() => { room.markRead() }} />
+      {unread.length > 0
+        ? <MenuItem icon="check" title={t.markRead} action={() => { for (const one of unread) one.markRead() }} />
         : <MenuItem icon="unread" title={t.markUnread} action={() => room.markUnread()} />}
       <MenuItem icon={isMuted ? 'bell' : 'bellOff'} title={isMuted ? t.unmute : t.mute} action={() => setSilent(room, !isMuted)} />
       <MenuItem icon="pin" title={isPinned ? t.unpin : t.pin} action={() => room.arrange({ pinned: !isPinned })} />

@@ -1,6 +1,7 @@
 import type { Room } from '@madang/chat'
+import { isFolded, parentNameOf, sectionsOf, setFolded, type RoomGroup } from '@madang/chat/display'
 import { useChat, useRooms, useSnapshot } from '@madang/chat/react'
-import { useState, type ReactElement } from 'react'
+import { useReducer, useState, type ReactElement } from 'react'
 import { FlatList } from 'react-native'
 import { useAccountRights } from './account/rights'
 import { useBlocked } from './blocked'
@@ -13,7 +14,7 @@ import { Notice, Row, Section, Spinner } from './parts/rows'
 import { Header, Page, Screen, useBackButton } from './parts/screen'
 import { useStable } from './parts/stable'
 import { PushOffer } from './push-offer'
-import { RoomRow } from './room-row'
+import { RoomRow, type Line } from './room-row'
 import { subjectOf, titleOf, today } from './words'
 
 export interface RoomListProps extends LookProps {
@@ -24,7 +25,7 @@ export interface RoomListProps extends LookProps {
   renderRow?: (room: Room, row: ReactElement) => ReactElement | null
 }
 
-/** RoomList shows the user's rooms and invitations. Pinned rooms come first. */
+/** RoomList shows the user's rooms and invitations. Pinned rooms come first, and children stand below their parent. */
 export function RoomList({ theme, texts, ...props }: RoomListProps) {
   return <Screen theme={theme} texts={texts}><Rooms {...props} /></Screen>
 }
@@ -38,21 +39,33 @@ function Rooms({ onOpen, onNewGroup, renderRow }: RoomListProps) {
   const open = useStable(onOpen)
   const [text, setText] = useState('')
   const [wantsArchive, setWantsArchive] = useState(false)
-  const hasArchive = rooms.some(room => room.archived && !room.hidden)
+  const [, redraw] = useReducer((n: number) => n + 1, 0)
+  const fold = useStable((room: string, isOn: boolean) => {
+    setFolded(chat, room, isOn)
+    redraw()
+  })
+  const { active, archived } = sectionsOf(rooms)
+  const hasArchive = archived.length > 0
   const isArchive = wantsArchive && hasArchive
   if (wantsArchive && !hasArchive) setWantsArchive(false)
   const leaveArchive = isArchive ? () => { setWantsArchive(false) } : undefined
   useBackButton(leaveArchive)
 
   const words = text.trim().toLowerCase()
-  const matches = (room: Room) => [titleOf(room, chat.me.id, t), subjectOf(room)].some(name => name.toLowerCase().includes(words))
-  const shown = rooms
-    .filter(room => words ? matches(room) : !room.hidden && room.archived === isArchive)
-    .sort((a, b) => (b.pinnedAt ?? 0) - (a.pinnedAt ?? 0))
+  const matches = (room: Room) =>
+    [titleOf(room, chat.me.id, t), subjectOf(room), parentNameOf(chat, room)].some(name => name?.toLowerCase().includes(words))
+  const linesOf = ({ room, children }: RoomGroup): Line[] => {
+    if (children.length === 0) return [{ room }]
+    if (isFolded(chat, room.id)) return [{ room, onFold: fold, folded: children }]
+    return [{ room, onFold: fold }, ...children.map(child => ({ room: child, isNested: true }))]
+  }
+  const shown: Line[] = words
+    ? rooms.filter(matches).sort((a, b) => (b.pinnedAt ?? 0) - (a.pinnedAt ?? 0)).map(room => ({ room }))
+    : (isArchive ? archived : active).flatMap(linesOf)
   const day = today()
-  const renderItem = ({ item }: { item: Room }) => {
-    const row = <RoomRow chat={chat} room={item} today={day} blocked={blocked} onOpen={open} />
-    return renderRow ? renderRow(item, row) : row
+  const renderItem = ({ item }: { item: Line }) => {
+    const row = <RoomRow {...item} chat={chat} parentName={parentNameOf(chat, item.room)} today={day} blocked={blocked} onOpen={open} />
+    return renderRow ? renderRow(item.room, row) : row
   }
   // After a ban or a removal, only such a row leads to the user's unsent messages.
   const lost = chat.status === 'online' ? chat.refusedRooms.filter(({ role }) => !role) : []
@@ -74,7 +87,7 @@ function Rooms({ onOpen, onNewGroup, renderRow }: RoomListProps) {
       </Header>
       <SearchField label={t.searchChats} text={text} onChange={setText} />
       <FlatList
-        data={shown} keyExtractor={room => room.id} renderItem={renderItem} initialNumToRender={8} windowSize={5}
+        data={shown} keyExtractor={({ room }) => room.id} renderItem={renderItem} initialNumToRender={8} windowSize={5}
         ListHeaderComponent={words || isArchive ? null : top} ListEmptyComponent={words ? <Notice hint={t.nothingFound(text.trim())} /> : nothing}
         keyboardShouldPersistTaps="handled" contentContainerStyle={layout.grow}
       />

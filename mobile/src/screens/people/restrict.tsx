@@ -45,6 +45,7 @@ export function RestrictSheet({ room, message: { from }, act, quote }: Props) {
         {quote}
       </Label>
       <Label kind="note">{effect}</Label>
+      {room.parent ? <Label kind="note">{t.sharedEffect}</Label> : null}
       <TimeChoice label={t.restrict.duration} times={durations} chosen={seconds} onChoose={setSeconds} />
       {!room.onHold && (
         <TimeChoice

@@ -1,13 +1,13 @@
-// The content of a message: files, quote and text.
+// The content of a message: files, quote, text and link preview.
 
 import type { Message, Room } from '@madang/chat'
-import { isForwarded } from '@madang/chat/display'
+import { findMentions, isForwarded, linkCardOf, wholeRoom, type LinkCard } from '@madang/chat/display'
 import { useChat } from '@madang/chat/react'
 import { useEffect, useState } from 'react'
 import { Linking, Pressable, StyleSheet, Text, View } from 'react-native'
 import { piecesOf } from '../links'
 import { useTexts, useTheme } from '../look'
-import { Label, layout, onWeb } from '../parts/basics'
+import { Label, layout, onWeb, target } from '../parts/basics'
 import { useOverlay } from '../parts/overlay'
 import { cut, longestText, nameOf, summaryOf, textOf } from '../words'
 import type { Scene } from './context'
@@ -40,6 +40,8 @@ export function Bubble({ message, scene, quoted, isMine, isBlocked, startsGroup 
   const isLarge = !hasQuote && text.length < 100 && onlyEmoji.test(text)
   const color = isLarge ? theme.text : isMine ? theme.onOwnBubble : theme.onBubble
   const [shown, showMore] = useFolded(text, color, message.stream === 'open')
+  const card = isHidden ? undefined : linkCardOf(message)
+  const mentionsAll = message.mentions.includes(wholeRoom.id)
   const showMenu = () => { scene.showMenu(message) }
   const face = [styles.bubble, startsGroup && (isMine ? styles.ownTail : styles.tail), { backgroundColor: isMine ? theme.ownBubble : theme.bubble }]
   return (
@@ -54,7 +56,7 @@ export function Bubble({ message, scene, quoted, isMine, isBlocked, startsGroup 
           {hasQuote && <Quote seq={replyTo} loaded={quoted} scene={scene} color={color} onLongPress={showMenu} />}
           {text !== '' && (
             <Label color={standIn && !isMine ? theme.secondaryText : color} style={[styles.text, standIn !== undefined && styles.standIn, isLarge && styles.large]}>
-              {piecesOf(shown).map(({ text: piece, url }, i) => url === undefined ? piece : (
+              {piecesOf(shown).map(({ text: piece, url }, i) => url === undefined ? (mentionsAll ? withAllInBold(piece, i) : piece) : (
                 <Text key={i} role="link" onPress={() => { attempt(() => Linking.openURL(url)) }} onLongPress={showMenu} style={[styles.link, !isMine && { color: theme.accent }]}>
                   {piece}
                 </Text>
@@ -64,7 +66,31 @@ export function Bubble({ message, scene, quoted, isMine, isBlocked, startsGroup 
           {showMore}
         </Pressable>
       )}
+      {card && <Card card={card} onLongPress={showMenu} />}
     </View>
+  )
+}
+
+function withAllInBold(text: string, key: number) {
+  const places = findMentions(text, [wholeRoom])
+  const parts = places.flatMap(([start, end], i) => [
+    text.slice(places[i - 1]?.[1] ?? 0, start),
+    <Text key={`${key}/${i}`} style={styles.mention}>{text.slice(start, end)}</Text>,
+  ])
+  return [...parts, text.slice(places.at(-1)?.[1] ?? 0)]
+}
+
+/** Card has only text, so it loads nothing from the address. */
+function Card({ card: { url, host, title, description }, onLongPress }: { card: LinkCard; onLongPress: () => void }) {
+  const theme = useTheme()
+  const { attempt } = useOverlay()
+  const open = url === undefined ? undefined : () => { attempt(() => Linking.openURL(url)) }
+  return (
+    <Pressable role={open && 'link'} onPress={open} onLongPress={onLongPress} style={[styles.card, { backgroundColor: theme.bubble, borderColor: theme.accent }]}>
+      {title ? <Label kind="note" color={theme.onBubble} numberOfLines={3} style={styles.quoteName}>{title}</Label> : null}
+      {description ? <Label kind="note" color={theme.onBubble} numberOfLines={3}>{description}</Label> : null}
+      {host ? <Label kind="small" color={theme.accent}>{host}</Label> : null}
+    </Pressable>
   )
 }
 
@@ -111,6 +137,8 @@ const styles = StyleSheet.create({
   standIn: { fontStyle: 'italic' },
   large: { fontSize: 40, lineHeight: 52 },
   link: { textDecorationLine: 'underline' },
+  mention: { fontWeight: '700' },
+  card: { maxWidth: '100%', minHeight: target, gap: 2, paddingHorizontal: 12, paddingVertical: 8, borderRadius: 12, borderStartWidth: 3 },
   quote: { marginTop: 2, marginBottom: 6, paddingLeft: 8, borderLeftWidth: 2, opacity: 0.9 },
   quoteName: { fontWeight: '600' },
 })

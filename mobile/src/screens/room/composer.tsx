@@ -1,7 +1,7 @@
 // The text field of a room, or the reason why the user cannot write there.
 
 import type { Room } from '@madang/chat'
-import { canJoin, excessOf, isClosed } from '@madang/chat/display'
+import { canJoin, canMentionAll, excessOf, isClosed, mentionsIn, startsWithName, wholeRoom } from '@madang/chat/display'
 import { useChat, useSnapshot } from '@madang/chat/react'
 import { useEffect, useRef, useState, type ReactNode } from 'react'
 import { Platform, StyleSheet, View, type TextInput } from 'react-native'
@@ -11,12 +11,17 @@ import { useTexts, useTheme } from '../look'
 import { Button, Icon, IconButton, Label, layout, onWeb, target } from '../parts/basics'
 import { Input } from '../parts/fields'
 import { useOverlay } from '../parts/overlay'
+import { Row } from '../parts/rows'
 import { nameOf, summaryOf, textOf, whenOf } from '../words'
 import type { Intent } from './context'
 import { useRights } from './rights'
 
 const mostPictures = 10 // of one message
 const focusPause = 100 // ms; a field gets no keyboard while the sheet above it is closing
+const allTag = '@all'
+const startOfAll = /(?<=^|\s)@(al?)?$/i
+
+const namesAll = (text: string) => mentionsIn(text).some(word => startsWithName(word, allTag))
 
 interface Props {
   room: Room
@@ -67,13 +72,15 @@ function Composer(props: Props) {
   )
 }
 
-/** Writer never sets the text of its field, which would break the input of Korean. An edit mounts a new one. */
+/** Writer never sets the text of its field, which would break the input of Korean. An edit or a completion mounts a new one. */
 function Writer({ room, intent, onIntentEnd, onSent }: Props) {
   const theme = useTheme()
   const t = useTexts()
   const { pictures } = usePhone()
   const { attempt } = useOverlay()
-  const drafts = draftsOf(useChat())
+  const chat = useChat()
+  const drafts = draftsOf(chat)
+  const rules = useSnapshot(chat.rules)
   const isInForeground = useIsInForeground()
   const edited = intent?.kind === 'edit' ? intent.message : undefined
   const replyTo = intent?.kind === 'reply' ? intent.message.seq : undefined
@@ -82,6 +89,10 @@ function Writer({ room, intent, onIntentEnd, onSent }: Props) {
   const excess = excessOf(trimmed, room)
   const mayBeEmpty = !!edited?.files.length // a caption can be removed
   const canSend = (trimmed !== '' || mayBeEmpty) && excess === 0
+  const hadAll = edited?.mentions.includes(wholeRoom.id)
+  const allowsAll = hadAll ?? canMentionAll(room, rules) // an edit cannot add the mention
+  const [completion, setCompletion] = useState({ count: 0, text: first })
+  const [caret, setCaret] = useState<{ start: number; end: number }>() // set until the completed field has the focus
   const text = useRef(first)
   const input = useRef<TextInput>(null)
 
@@ -99,17 +110,26 @@ function Writer({ room, intent, onIntentEnd, onSent }: Props) {
     drafts.set(room.id, typed)
     if (typed) room.startTyping()
   }
+  const completeAll = () => {
+    const completed = text.current.trimEnd().replace(startOfAll, `${allTag} `)
+    setCompletion({ count: completion.count + 1, text: completed })
+    setCaret({ start: completed.length, end: completed.length })
+    change(completed)
+  }
   const send = () => {
     const written = text.current.trim()
     if ((!written && !mayBeEmpty) || excessOf(written, room) > 0) return
+    const hasAll = allowsAll && namesAll(written)
     if (!edited) {
-      room.send({ text: written, replyTo })
+      room.send({ text: written, replyTo, ...hasAll && { mentions: [wholeRoom.id] } })
       input.current?.clear()
       if (Platform.OS === 'web') input.current?.focus() // a browser has moved the focus to the button
       change('')
       onSent()
     } else if (written !== first) {
-      room.edit(edited, { ...typeof edited.data === 'object' && edited.data as object, text: written })
+      const endsAll = hadAll && !hasAll && namesAll(first)
+      const mentions = edited.mentions.filter(id => id !== wholeRoom.id)
+      room.edit(edited, { ...typeof edited.data === 'object' && edited.data as object, text: written }, endsAll ? { mentions } : undefined)
     }
     onIntentEnd()
   }
@@ -125,14 +145,24 @@ function Writer({ room, intent, onIntentEnd, onSent }: Props) {
       {pictures && room.allowsFiles && !edited
         ? <IconButton icon="picture" label={t.sendPictures} color={theme.secondaryText} onPress={() => { attempt(sendPictures) }} />
         : <View style={styles.margin} />}
-      <Input ref={input} label={t.writeMessage} placeholder={t.writeMessage} defaultValue={first} onChangeText={change} multiline style={styles.input} />
+      <Input
+        key={completion.count} ref={input} label={t.writeMessage} placeholder={t.writeMessage} defaultValue={completion.text}
+        autoFocus={completion.count > 0} selection={caret} onFocus={() => { setCaret(undefined) }}
+        onChangeText={change} multiline style={styles.input}
+      />
       <IconButton
         icon={edited ? 'check' : 'send'} label={edited ? t.save : t.send} isDisabled={!canSend} onPress={() => { attempt(send) }}
         fill={canSend ? theme.accent : theme.surface} color={canSend ? theme.onAccent : theme.secondaryText}
       />
     </View>
   )
-  return <>{excess > 0 && <Label kind="note" color={theme.danger} aria-live="polite" style={layout.centred}>{t.tooLong(excess)}</Label>}{field}</>
+  return (
+    <>
+      {allowsAll && startOfAll.test(trimmed) && <Row icon="people" title={allTag} note={t.mentionAll} onPress={completeAll} />}
+      {excess > 0 && <Label kind="note" color={theme.danger} aria-live="polite" style={layout.centred}>{t.tooLong(excess)}</Label>}
+      {field}
+    </>
+  )
 }
 
 const styles = StyleSheet.create({
