@@ -225,7 +225,7 @@ components:
   schemas:
     number: {type: integer, format: int64, minimum: 0, exclusiveMaximum: 9007199254740992}
     user: {type: string, pattern: '^(guest~|svc~)?[A-Za-z0-9._:@|=-]{1,60}$|^deleted~$'}
-    mention: {oneOf: [{$ref: "#/components/schemas/user"}, {type: string, const: "all~"}]}
+    mention: {type: string, pattern: '^(guest~|svc~)?[A-Za-z0-9._:@|=-]{1,60}$|^deleted~$|^all~$'}
     room: {type: string, pattern: '^[A-Za-z0-9._:@|=~-]{1,128}$'}
     cid: {type: string, minLength: 1, maxLength: 64}
     role: {type: string, enum: [owner, operator, member, guest, admin, service]}

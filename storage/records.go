@@ -202,7 +202,7 @@ func roomRecords() []recordKind {
 		{ // - ns 00 room 00: progress of copying the users of a parent to its new child (children.go)
 			prefix: string(prefixFilling), owner: ofRoom, cbor: []any{filling{}}, check: isRecord[filling],
 			deleteRoom: duty{run: (*tx).disown}, exportRoom: isDelivery,
-			deleteUser: duty{reason: "it names the last copied user only until the next page"},
+			deleteUser: duty{by: "fillPage"},
 			exportUser: isDelivery, endMessage: noMessage,
 		},
 		{ // ! ns 00 room 00 seq: progress of deleting the messages that an action covers (moderate_delete.go)

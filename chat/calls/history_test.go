@@ -327,7 +327,8 @@ func TestSyncAfterTrim(t *testing.T) {
 	}
 }
 
-// If a log has almost no messages, a page ends after a limited number of entries and says where the next page begins.
+// A page jumps over entries that are not messages. If few messages pass its filter, it ends after a limited number of
+// entries and says where the next page begins.
 func TestWorkIsBounded(t *testing.T) {
 	r := newRig(t, nil).rooms()
 	r.post("bob", "pub", "first")
@@ -338,10 +339,16 @@ func TestWorkIsBounded(t *testing.T) {
 	}
 	r.log.ApplyAll(cmds)
 	p, err := r.History(context.Background(), as("eve"), HistoryInput{Room: "pub"})
+	if err != nil || !slices.Equal(seqs(t, p.Messages), []uint64{1}) || p.More {
+		t.Fatalf("%v %+v", err, p)
+	}
+	in := HistoryInput{Room: "pub", View: "timeline", HistoryFilter: HistoryFilter{Type: "text"}}
+	p, err = r.History(context.Background(), as("eve"), in)
 	if err != nil || len(p.Messages) != 0 || !p.More || p.Next != p.Head-examined+1 {
 		t.Fatalf("%v %+v", err, p)
 	}
-	p, err = r.History(context.Background(), as("eve"), HistoryInput{Room: "pub", Before: &p.Next})
+	in.Before = &p.Next
+	p, err = r.History(context.Background(), as("eve"), in)
 	if err != nil || !slices.Equal(seqs(t, p.Messages), []uint64{1}) || p.More {
 		t.Fatalf("%v %+v", err, p)
 	}

@@ -106,7 +106,7 @@ func TestUnknownParams(t *testing.T) {
 	r := newRig(t, nil).rooms()
 	for method, want := range map[string]string{
 		"whoami":      `params: unknown field "x"; there are none.`,
-		"room.invite": `params: unknown field "x"; there are room user reason.`,
+		"room.invite": `params: unknown field "x"; there are room user users reason.`,
 		"history": `params: unknown field "x"; there are room before after around limit view type thread mention ` +
 			`from_ts until_ts skip_deleted.`,
 	} {

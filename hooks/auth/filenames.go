@@ -23,7 +23,7 @@ func splitFileName(name, def string) (namespace, user string, err error) {
 	case err == nil, name == "", name == TokenUser, topic.IsGuest(name), topic.IsService(name):
 		return namespace, user, err
 	case !utf8.ValidString(name) || strings.ContainsFunc(name, unicode.IsControl):
-		return "", "", fmt.Errorf("%w: it must have no control characters, and the file must be saved as UTF-8", ErrBadName)
+		return "", "", fmt.Errorf("%w: it must be UTF-8 without control characters; save the file as UTF-8", ErrBadName)
 	}
 	return def, escapeUser(name), nil
 }

@@ -93,6 +93,7 @@ def _changed(row: Entry, change: Entry) -> Entry:
             row["data"] = change["data"]
             row.pop("open", None)
             row.pop("encoding", None)
+            row.pop("annotations", None)
             if "meta" in change:
                 row["meta"] = change["meta"]
             if "mentions" in change:

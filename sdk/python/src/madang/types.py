@@ -88,7 +88,7 @@ Broadcast = TypedDict("Broadcast", {
     "collapse_key": NotRequired[str],  # of one writer's messages with the same key, only the newest counts
     "encoding": NotRequired[str],  # data has bytes that are not UTF-8, in base64
     "if_ver": NotRequired[int],  # as the writer sent it; it has no effect on a message
-    "mentions": NotRequired[list[Any]],  # users that the message names; all~ is the whole room
+    "mentions": NotRequired[list[str]],  # users that the message names; all~ is the whole room
     "meta": NotRequired[Any],  # JSON object of the app
     "reply_to": NotRequired[int],  # seq of the message to which this one replies
     "target": NotRequired[int],  # seq of the message that this entry changes
@@ -273,7 +273,7 @@ Entry = TypedDict("Entry", {
     "end": NotRequired[str],  # how a stream has ended
     "files": NotRequired[list[EntryFilesItem]],  # the files of the message, as their uploads returned them
     "if_ver": NotRequired[int],  # as the writer sent it; it has no effect on a message
-    "mentions": NotRequired[list[Any]],  # users that the message names; all~ is the whole room
+    "mentions": NotRequired[list[str]],  # users that the message names; all~ is the whole room
     "meta": NotRequired[Any],  # JSON object of the app
     "mine": NotRequired[list[str]],  # emoji that you chose; only in pages and searches
     "open": NotRequired[bool],  # the message is a stream, whose text follows in an edit

@@ -4675,7 +4675,7 @@ export interface Broadcast {
    *
    * @maxItems 50
    */
-  mentions?: ((string & {}) | 'all~')[]
+  mentions?: string[]
   /** JSON object of the app */
   meta?: any
   /** number of the message among the messages of the room; other entries have that of the message before them */
@@ -4882,7 +4882,7 @@ export interface Message {
    *
    * @maxItems 50
    */
-  mentions?: ((string & {}) | 'all~')[]
+  mentions?: string[]
   /** JSON object of the app */
   meta?: any
   /** emoji that you chose; only in pages and searches */

@@ -785,7 +785,7 @@ final class Broadcast {
       collapseKey: j.optional(j.read<String>, fields['collapse_key']),
       encoding: j.optional(j.read<String>, fields['encoding']),
       ifVer: j.optional(j.read<int>, fields['if_ver']),
-      mentions: j.optional(j.listOf(j.read<Object?>), fields['mentions']),
+      mentions: j.optional(j.listOf(j.read<String>), fields['mentions']),
       meta: fields['meta'],
       replyTo: j.optional(j.read<int>, fields['reply_to']),
       target: j.optional(j.read<int>, fields['target']),
@@ -815,7 +815,7 @@ final class Broadcast {
   /// as the writer sent it; it has no effect on a message
   final int? ifVer;
   /// users that the message names; all~ is the whole room
-  final List<Object?>? mentions;
+  final List<String>? mentions;
   /// JSON object of the app
   final Object? meta;
   /// seq of the message to which this one replies
@@ -1414,7 +1414,7 @@ final class Entry {
       end: j.optional(j.read<String>, fields['end']),
       files: j.optional(j.listOf(EntryFilesItem.fromJson), fields['files']),
       ifVer: j.optional(j.read<int>, fields['if_ver']),
-      mentions: j.optional(j.listOf(j.read<Object?>), fields['mentions']),
+      mentions: j.optional(j.listOf(j.read<String>), fields['mentions']),
       meta: fields['meta'],
       mine: j.optional(j.listOf(j.read<String>), fields['mine']),
       open: j.optional(j.read<bool>, fields['open']),
@@ -1463,7 +1463,7 @@ final class Entry {
   /// as the writer sent it; it has no effect on a message
   final int? ifVer;
   /// users that the message names; all~ is the whole room
-  final List<Object?>? mentions;
+  final List<String>? mentions;
   /// JSON object of the app
   final Object? meta;
   /// emoji that you chose; only in pages and searches
@@ -1488,7 +1488,7 @@ final class Entry {
   Map<String, Object?> toJson() => {'data': data, 'from': from, 'n': n, 'room': room, 'seq': seq, 'ts': ts, 'type': type, 'annotations': ?annotations, 'answers': ?answers, 'cid': ?cid, 'collapse_key': ?collapseKey, 'deleted': ?deleted, 'edited': ?edited, 'encoding': ?encoding, 'end': ?end, 'files': ?files, 'if_ver': ?ifVer, 'mentions': ?mentions, 'meta': ?meta, 'mine': ?mine, 'open': ?open, 'reactions': ?reactions, 'replies': ?replies, 'reply_to': ?replyTo, 'silent': ?silent, 'target': ?target, 'thread': ?thread, 'ttl': ?ttl};
 
   /// A nullable field takes a function, so that it can be set to null.
-  Entry copyWith({Object? Function()? data, Sender? from, int? n, String? room, int? seq, int? ts, String? type, Map<String, Object?>? Function()? annotations, EntryAnswers? Function()? answers, String? Function()? cid, String? Function()? collapseKey, bool? Function()? deleted, EntryEdited? Function()? edited, String? Function()? encoding, String? Function()? end, List<EntryFilesItem>? Function()? files, int? Function()? ifVer, List<Object?>? Function()? mentions, Object? Function()? meta, List<String>? Function()? mine, bool? Function()? open, Map<String, int>? Function()? reactions, int? Function()? replies, int? Function()? replyTo, bool? Function()? silent, int? Function()? target, int? Function()? thread, int? Function()? ttl}) => Entry(
+  Entry copyWith({Object? Function()? data, Sender? from, int? n, String? room, int? seq, int? ts, String? type, Map<String, Object?>? Function()? annotations, EntryAnswers? Function()? answers, String? Function()? cid, String? Function()? collapseKey, bool? Function()? deleted, EntryEdited? Function()? edited, String? Function()? encoding, String? Function()? end, List<EntryFilesItem>? Function()? files, int? Function()? ifVer, List<String>? Function()? mentions, Object? Function()? meta, List<String>? Function()? mine, bool? Function()? open, Map<String, int>? Function()? reactions, int? Function()? replies, int? Function()? replyTo, bool? Function()? silent, int? Function()? target, int? Function()? thread, int? Function()? ttl}) => Entry(
     data: data == null ? this.data : data(),
     from: from ?? this.from,
     n: n ?? this.n,

@@ -949,7 +949,7 @@ extension API {
         /// as the writer sent it; it has no effect on a message
         public var ifVer: Int?
         /// users that the message names; all~ is the whole room
-        public var mentions: [JSON]?
+        public var mentions: [String]?
         /// JSON object of the app
         public var meta: JSON?
         /// seq of the message to which this one replies
@@ -961,7 +961,7 @@ extension API {
         /// seconds after which the message expires
         public var ttl: Int?
 
-        public init(data: JSON = JSON.null, from: Sender = Sender(), n: Int = 0, seq: Int = 0, ts: Int = 0, type: String = "", cid: String? = nil, collapseKey: String? = nil, encoding: String? = nil, ifVer: Int? = nil, mentions: [JSON]? = nil, meta: JSON? = nil, replyTo: Int? = nil, target: Int? = nil, thread: Int? = nil, ttl: Int? = nil) {
+        public init(data: JSON = JSON.null, from: Sender = Sender(), n: Int = 0, seq: Int = 0, ts: Int = 0, type: String = "", cid: String? = nil, collapseKey: String? = nil, encoding: String? = nil, ifVer: Int? = nil, mentions: [String]? = nil, meta: JSON? = nil, replyTo: Int? = nil, target: Int? = nil, thread: Int? = nil, ttl: Int? = nil) {
             self.data = data
             self.from = from
             self.n = n
@@ -992,7 +992,7 @@ extension API {
             self.collapseKey = try fields.value("collapse_key", String.self)
             self.encoding = try fields.value("encoding", String.self)
             self.ifVer = try fields.value("if_ver", Int.self)
-            self.mentions = try fields.list("mentions", [JSON].self)
+            self.mentions = try fields.list("mentions", [String].self)
             self.meta = try fields.value("meta", JSON.self)
             self.replyTo = try fields.value("reply_to", Int.self)
             self.target = try fields.value("target", Int.self)
@@ -1719,7 +1719,7 @@ extension API {
         /// as the writer sent it; it has no effect on a message
         public var ifVer: Int?
         /// users that the message names; all~ is the whole room
-        public var mentions: [JSON]?
+        public var mentions: [String]?
         /// JSON object of the app
         public var meta: JSON?
         /// emoji that you chose; only in pages and searches
@@ -1741,7 +1741,7 @@ extension API {
         /// seconds after which the message expires
         public var ttl: Int?
 
-        public init(data: JSON = JSON.null, from: Sender = Sender(), n: Int = 0, room: String = "", seq: Int = 0, ts: Int = 0, type: String = "", answers: EntryAnswers? = nil, cid: String? = nil, collapseKey: String? = nil, deleted: Bool? = nil, edited: EntryEdited? = nil, encoding: String? = nil, end: String? = nil, files: [EntryFilesItem]? = nil, ifVer: Int? = nil, mentions: [JSON]? = nil, meta: JSON? = nil, mine: [String]? = nil, open: Bool? = nil, reactions: [String: Int]? = nil, replies: Int? = nil, replyTo: Int? = nil, silent: Bool? = nil, target: Int? = nil, thread: Int? = nil, ttl: Int? = nil, annotations: [String: JSON]? = nil) {
+        public init(data: JSON = JSON.null, from: Sender = Sender(), n: Int = 0, room: String = "", seq: Int = 0, ts: Int = 0, type: String = "", answers: EntryAnswers? = nil, cid: String? = nil, collapseKey: String? = nil, deleted: Bool? = nil, edited: EntryEdited? = nil, encoding: String? = nil, end: String? = nil, files: [EntryFilesItem]? = nil, ifVer: Int? = nil, mentions: [String]? = nil, meta: JSON? = nil, mine: [String]? = nil, open: Bool? = nil, reactions: [String: Int]? = nil, replies: Int? = nil, replyTo: Int? = nil, silent: Bool? = nil, target: Int? = nil, thread: Int? = nil, ttl: Int? = nil, annotations: [String: JSON]? = nil) {
             self.data = data
             self.from = from
             self.n = n
@@ -1791,7 +1791,7 @@ extension API {
             self.end = try fields.value("end", String.self)
             self.files = try fields.list("files", [EntryFilesItem].self)
             self.ifVer = try fields.value("if_ver", Int.self)
-            self.mentions = try fields.list("mentions", [JSON].self)
+            self.mentions = try fields.list("mentions", [String].self)
             self.meta = try fields.value("meta", JSON.self)
             self.mine = try fields.list("mine", [String].self)
             self.open = try fields.value("open", Bool.self)

@@ -607,7 +607,7 @@ data class Broadcast(
     /** data has bytes that are not UTF-8, in base64 */
     val encoding: String? = null,
     /** users that the message names; all~ is the whole room */
-    val mentions: List<JsonElement>? = null,
+    val mentions: List<String>? = null,
     /** JSON object of the app */
     val meta: JsonElement? = null,
     /** seq of the message to which this one replies */
@@ -931,7 +931,7 @@ data class Entry(
     /** the files of the message, as their uploads returned them */
     val files: List<EntryFilesItem>? = null,
     /** users that the message names; all~ is the whole room */
-    val mentions: List<JsonElement>? = null,
+    val mentions: List<String>? = null,
     /** JSON object of the app */
     val meta: JsonElement? = null,
     /** emoji that you chose; only in pages and searches */
