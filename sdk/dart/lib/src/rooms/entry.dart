@@ -35,6 +35,7 @@ extension EntryRules on Entry {
       data: () => change.data,
       encoding: () => change.encoding,
       open: () => null,
+      annotations: () => null,
       meta: () => change.meta ?? meta,
       mentions: () => change.mentions ?? mentions,
       end: () => change.end ?? end,

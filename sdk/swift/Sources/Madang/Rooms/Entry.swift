@@ -16,7 +16,7 @@ extension API.Entry {
                 data: [:], from: from, n: n, room: room, seq: seq, ts: ts, type: type, answers: answers, cid: cid,
                 deleted: true, thread: thread, ttl: ttl)
         case "edit":
-            (data, encoding, open) = (change.data, change.encoding, nil)
+            (data, encoding, open, annotations) = (change.data, change.encoding, nil, nil)
             meta = change.meta ?? meta
             mentions = change.mentions ?? mentions
             end = change.end ?? end

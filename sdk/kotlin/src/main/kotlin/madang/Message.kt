@@ -105,6 +105,7 @@ internal fun Entry.changedBy(change: Entry, me: String): Entry = when (change.ty
         meta = change.meta ?: meta,
         mentions = change.mentions ?: mentions,
         open = null,
+        annotations = null,
         end = change.end ?: end,
         edited = EntryEdited(seq = change.seq, ts = change.ts).takeIf { change.end == null },
     )
