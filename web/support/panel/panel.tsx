@@ -1,7 +1,7 @@
 // The panel: the desk's header, the greeting or the conversation, and the text field.
 import type { Chat, Message } from '@madang/chat'
 import { useSignal, type ReadonlySignal } from '@preact/signals'
-import { useEffect, useMemo, useState } from 'preact/hooks'
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { Announcer } from '../../ui/announcer'
 import { Avatar } from '../../ui/avatar'
 import { Composer, type Intent } from '../../ui/composer'
@@ -84,6 +84,9 @@ function Content({ ui, visit, info: { value: info }, isOpen: { value: isOpen }, 
   const hasEnded = chat.status === 'logged-out' || (chat.status === 'online' && room.role === undefined && !room.messages.length)
   const status = hasEnded ? undefined : room.state.get('status')?.data as Status | undefined
   const hasFeed = !hasEnded && room.messages.length > 0
+  // A sent message leaves the room until the history has loaded, and the visitor may be typing in a form meanwhile.
+  const begun = useRef<object | undefined>(undefined)
+  if (hasFeed) begun.current = room
   const isAnswered = room.messages.some(({ from }) => from.id === status?.operator?.id)
   const deskLink = ui.isUnreachable.value ? 'offline' : info ? 'online' : 'connecting'
   const link = login && !hasEnded ? chat.status : deskLink // a visitor has no connection before the first message
@@ -95,7 +98,7 @@ function Content({ ui, visit, info: { value: info }, isOpen: { value: isOpen }, 
       {!hasFeed && <Welcome info={info} visit={visit} isLoading={!!login && !isLoaded && !hasEnded} isOffline={link === 'offline'} hasEnded={hasEnded} />}
       <Held visit={visit} />
       {isLoaded && <Announcer view={room} me={me} />}
-      {hasFeed && <Progress visit={visit} room={room} info={info} status={status} />}
+      {!hasEnded && begun.current === room && <Progress visit={visit} room={room} info={info} status={status} />}
       <Composer
         room={room} me={me} label={t.write} intent={intent} outlet={visit} sent={sent}
         limits={info?.files && isAnswered ? limits : undefined}

@@ -1,0 +1,108 @@
+// The panel and the inbox keep what was typed, and say what is so. The desk is closed, and has a mail server.
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { createServer } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { createInterface } from 'node:readline'
+import { after, before, test } from 'node:test'
+import { TextEncoder } from 'node:util'
+import { SignJWT } from 'jose'
+import { call } from './admin.mjs'
+import { start } from './madang.mjs'
+import { bubble, button, say } from './people.mjs'
+import { addOperator, changeTicket, conversationOf, deskAdmin, field, launcher, look, openPages, openPanel, startShop, visitor } from './support.mjs'
+import { shows, until } from './until.mjs'
+
+const secret = 'the secret that the shop shares with its desk'
+const endings = []
+const all = { after: (end) => endings.unshift(end) }
+const mail = { received: [], unknown: new Set() }
+let node, pages, shop, admin
+
+// startMailServer returns the port of an SMTP server that refuses the addresses in mail.unknown.
+async function startMailServer() {
+  const server = createServer((socket) => {
+    let to, text
+    const reply = (line) => socket.write(`${line}\r\n`)
+    reply('220 ready')
+    createInterface(socket).on('error', () => socket.destroy()).on('line', (line) => {
+      if (text !== undefined && line !== '.') {
+        text += `${line}\n`
+        return
+      }
+      if (text !== undefined) mail.received.push({ to, text })
+      text = line === 'DATA' ? '' : undefined
+      const recipient = /^RCPT TO:<(.+)>/.exec(line)?.[1]
+      to = recipient ?? to
+      reply(mail.unknown.has(recipient) ? '550 5.1.1 no such mailbox' : { DATA: '354 go on', QUIT: '221 bye' }[line] ?? '250 ok')
+    })
+  }).listen(0, '127.0.0.1')
+  all.after(() => { server.close() })
+  await once(server, 'listening')
+  return server.address().port
+}
+
+before(async () => {
+  const dir = await mkdtemp(join(tmpdir(), 'madang-desk-'))
+  all.after(() => rm(dir, { recursive: true }))
+  await writeFile(join(dir, 'secret'), secret, { mode: 0o600 })
+  await writeFile(join(dir, 'madang.yaml'), `support: [{ namespace: shop, origins: ["http://127.0.0.1:*"], identity_secret_file: ${join(dir, 'secret')} }]`)
+  const mailing = [`mail.server=127.0.0.1:${await startMailServer()}`, 'mail.tls=none', 'mail.from=Shop <chat@shop.example>']
+  node = await start({ config: join(dir, 'madang.yaml'), set: [...mailing, 'limits.visitors_per_hour=100', 'limits.messages_per_second=0'] })
+  all.after(() => node.stop())
+  pages = await openPages()
+  shop = await startShop(all, node.url)
+  admin = await deskAdmin(all, node.url)
+  const day = ['sun', 'mon', 'tue', 'wed', 'thu', 'fri', 'sat'][(new Date().getUTCDay() + 3) % 7]
+  await admin.call('state.set', { room: 'desk', key: 'settings', data: { hours: { zone: 'UTC', week: { [day]: [['09:00', '10:00']] } } } })
+})
+after(async () => {
+  await pages?.close().finally(async () => { for (const end of endings) await end() })
+})
+
+const slowDown = async (page, rate) => (await page.context().newCDPSession(page)).send('Emulation.setCPUThrottlingRate', { rate })
+
+async function openInbox(t, conversation, options) {
+  const page = await pages.visit(t, `${node.url}/support/inbox/?desk=shop`, options)
+  await field(page, 'User name').fill('admin')
+  await button(page, 'Log in').click()
+  await page.getByRole('tab', { name: 'Waiting' }).waitFor()
+  await page.evaluate((room) => { window.location.hash = room }, `talk.${conversation}`)
+  return page
+}
+
+async function ask(t, text) {
+  const guest = await visitor(t, node.url)
+  await guest.room.open()
+  await guest.room.post(text)
+  return guest
+}
+
+for (const rate of [1, 6]) {
+  test(`an address that is typed while the conversation loads stays in its field, with the CPU at 1/${rate}`, async (t) => {
+    const history = Promise.withResolvers()
+    const prepare = (page) => page.routeWebSocket(/mqtt/, (socket) => {
+      const server = socket.connectToServer()
+      socket.onMessage(async (packet) => {
+        if (packet.includes('history')) await history.promise
+        server.send(packet)
+      })
+    })
+    const page = await pages.visit(t, shop, { prepare })
+    const panel = await openPanel(page)
+    await panel.getByText('We’re back').waitFor()
+    await slowDown(page, rate)
+    await panel.locator('textarea').fill('Do you ship to Jeju?')
+    await page.keyboard.press('Enter')
+    await panel.getByLabel('E-mail address').fill('hana@exam')
+    const room = `talk.${await conversationOf(panel)}`
+    await until(async () => (await admin.call('history', { room, type: 'text' })).messages.length > 0)
+    await until(async () => await panel.getByText('Loading your conversation…').or(panel.locator('article[data-seq]')).count() > 0)
+    history.resolve()
+    await panel.locator('article[data-seq]').waitFor()
+    await page.keyboard.type('ple.com')
+    assert.equal(await panel.getByLabel('E-mail address').inputValue(), 'hana@example.com')
+  })
+}
