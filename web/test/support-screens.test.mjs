@@ -106,3 +106,34 @@ for (const rate of [1, 6]) {
     assert.equal(await panel.getByLabel('E-mail address').inputValue(), 'hana@example.com')
   })
 }
+
+for (const rate of [1, 6]) {
+  test(`Enter sends a sentence that ends in a path, and inserts a shortcut, with the CPU at 1/${rate}`, async (t) => {
+    const canned = [{ key: 'late', text: 'Your order is late.' }, { key: 'returns', text: 'Send it back.' }]
+    await admin.call('state.set', { room: 'desk', key: 'canned', data: canned })
+    const guest = await ask(t, 'Where is it?')
+    const inbox = await openInbox(t, guest.conversation)
+    await bubble(inbox, 'Where is it?').waitFor()
+    await slowDown(inbox, rate)
+    const text = field(inbox, 'Answer')
+    for (const sentence of ['You can see it under /order', 'Or under /return', '/order']) {
+      await text.fill(sentence)
+      await inbox.getByRole('option').waitFor()
+      await text.press('Enter')
+      await until(() => guest.room.messages.some(({ data }) => data?.text === sentence), guest.room)
+      await shows(() => text.inputValue(), '')
+    }
+    for (const [typed, keys, wanted] of [
+      ['/la', ['Enter'], 'Your order is late.'],
+      ['Sorry. /late', ['Enter'], 'Sorry. Your order is late.'],
+      ['Hm. /order', ['ArrowDown', 'Enter'], 'Hm. Your order is late.'],
+      ['Well. /ret', ['Tab'], 'Well. Send it back.'],
+    ]) {
+      await text.fill(typed)
+      await inbox.getByRole('option').waitFor()
+      for (const key of keys) await text.press(key)
+      await shows(() => text.inputValue(), wanted)
+    }
+    await admin.call('state.set', { room: 'desk', key: 'duty', data: {} })
+  })
+}

@@ -8,13 +8,14 @@ import type { Canned } from './desk'
 
 const mostShown = 8
 
-// useCannedChoice listens to the composer in box. pick inserts the chosen answer, and returns false if the list is closed.
+// useCannedChoice listens to the composer in box. pick inserts the selected answer, and returns false if there is none.
 export function useCannedChoice(box: RefObject<HTMLElement | null>): { list: ComponentChildren; pick: () => boolean } {
   const desk = useDesk()
   const t = useTexts()
   const id = useId()
   const word = useSignal<string | undefined>(undefined) // between the "/" and the cursor
-  const index = useSignal(0)
+  const isOnlyWord = useSignal(false)
+  const moved = useSignal<number | undefined>(undefined) // the index that the arrow keys have reached
   const findField = () => box.current?.querySelector('textarea')
   const findAnswers = () => {
     const wanted = word.value?.toLowerCase()
@@ -22,16 +23,23 @@ export function useCannedChoice(box: RefObject<HTMLElement | null>): { list: Com
     const rank = ({ key, text }: Canned) => [key.toLowerCase() === wanted, key.toLowerCase().startsWith(wanted), `${key} ${text}`.toLowerCase().includes(wanted)].indexOf(true)
     return desk.canned.value.filter(answer => rank(answer) >= 0).sort((a, b) => rank(a) - rank(b)).slice(0, mostShown)
   }
+  // A word such as /order can be part of a sentence, so Enter replaces it only if it is clearly a shortcut.
+  const selected = () => {
+    const key = findAnswers()[0]?.key.toLowerCase()
+    const wanted = word.value?.toLowerCase() ?? ''
+    return moved.value ?? (key === wanted || (isOnlyWord.value && key?.startsWith(wanted)) ? 0 : -1)
+  }
   const readWord = () => {
     const field = findField()
     const typed = field ? /(?:^|\s)\/([^\s/]*)$/.exec(field.value.slice(0, field.selectionStart))?.[1] : undefined
-    if (typed !== word.value) index.value = 0
+    if (typed !== word.value) moved.value = undefined
+    isOnlyWord.value = field?.value.trim() === `/${typed ?? ''}`
     word.value = typed
   }
   const pick = (chosen?: Canned) => {
     if (word.value !== undefined) readWord() // the cursor may have left the word
     const field = findField()
-    const answer = chosen ?? findAnswers()[index.value]
+    const answer = chosen ?? findAnswers()[selected()]
     if (!field || !answer || word.value === undefined) return false
     field.setRangeText(answer.text, field.selectionStart - word.value.length - 1, field.selectionStart, 'end')
     field.dispatchEvent(new Event('input')) // the composer stores its draft
@@ -44,11 +52,12 @@ export function useCannedChoice(box: RefObject<HTMLElement | null>): { list: Com
     event.preventDefault()
     event.stopPropagation()
     if (event.key === 'Escape') word.value = undefined
-    else if (event.key === 'Tab') pick()
-    else index.value = (index.value + (event.key === 'ArrowDown' ? 1 : length - 1)) % length
+    else if (event.key === 'Tab') pick(findAnswers()[Math.max(selected(), 0)])
+    else moved.value = (event.key === 'ArrowDown' ? selected() + 1 : Math.max(selected(), 0) + length - 1) % length
   }
 
   const answers = findAnswers()
+  const index = selected()
   useLayoutEffect(() => {
     const field = findField()
     const stop = new AbortController()
@@ -57,7 +66,7 @@ export function useCannedChoice(box: RefObject<HTMLElement | null>): { list: Com
     field?.addEventListener('blur', () => { word.value = undefined }, { signal: stop.signal })
     if (field && answers.length > 0) {
       field.setAttribute('aria-controls', id)
-      field.setAttribute('aria-activedescendant', `${id}-${index.value}`)
+      if (index >= 0) field.setAttribute('aria-activedescendant', `${id}-${index}`)
       stop.signal.onabort = () => { for (const name of ['aria-controls', 'aria-activedescendant']) field.removeAttribute(name) }
     }
     return () => { stop.abort() }
@@ -66,7 +75,7 @@ export function useCannedChoice(box: RefObject<HTMLElement | null>): { list: Com
     <div class="canned-anchor">
       <ul class="mentions" id={id} role="listbox" aria-label={t.canned} onMouseDown={event => { event.preventDefault() }}>
         {answers.map((answer, i) => (
-          <li key={answer.key} id={`${id}-${i}`} role="option" aria-selected={i === index.value} onClick={() => { pick(answer) }}>
+          <li key={answer.key} id={`${id}-${i}`} role="option" aria-selected={i === index} onClick={() => { pick(answer) }}>
             <b>/{answer.key}</b> <span>{answer.text}</span>
           </li>
         ))}
