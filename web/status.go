@@ -17,7 +17,7 @@ type Status struct{ files map[string]func() *file }
 // NewStatus returns the handler of the status page.
 func NewStatus() *Status {
 	s := &Status{files: map[string]func() *file{}}
-	for _, base := range []string{"status.html", "status.js", "shared.js", "style.css", "icon.svg"} {
+	for _, base := range []string{"status.html", "status.js", "shared.js", "en.js", "ko.js", "style.css", "icon.svg"} {
 		s.files[consolePath+base] = sync.OnceValue(func() *file { return read("dist" + consolePath + base) })
 	}
 	return s

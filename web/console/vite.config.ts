@@ -4,7 +4,7 @@ import { reducedTexts } from '../scripts/texts.ts'
 
 const source = (path: string) => new URL(path, import.meta.url).pathname
 
-// One script for both pages compresses better than a script for each beside a shared one. Only single sign-on loads later.
+// One script for both pages compresses better than a script for each beside a shared one. Single sign-on and the texts of each language load later.
 const codeSplitting = {
   groups: [{ name: 'shared', test: /(?<!console\/(main|status-page)|src\/(device|store))\.tsx?$/, tags: ['$initial' as const] }],
 }

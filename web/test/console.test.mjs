@@ -26,14 +26,16 @@ async function scratch(t) {
   return dir
 }
 
-test('a browser downloads at most 62 kB for the console, and no MQTT.js', async () => {
+test('a browser downloads at most 62 kB for the console in each language, and no MQTT.js', async () => {
   const dist = new URL('../dist/console/', import.meta.url)
   const names = (await readdir(dist)).filter((name) => !name.endsWith('.br'))
   const read = (name) => readFile(new URL(name, dist))
   const files = await Promise.all(names.map(read))
   const sent = await Promise.all(names.map((name, i) => read(`${name}.br`).catch(() => gzipSync(files[i], { level: 9 }))))
-  const size = sent.reduce((sum, { length }) => sum + length, 0)
-  assert.ok(size > 10_000 && size <= 62_000, `${size} bytes`)
+  for (const unused of ['en.js', 'ko.js']) {
+    const size = sent.reduce((sum, { length }, i) => names[i] === unused ? sum : sum + length, 0)
+    assert.ok(size > 10_000 && size <= 62_000, `${size} bytes without ${unused}`)
+  }
   assert.ok(!files.some((file) => /WebSocket|\.\.\/lib\//.test(file)))
 })
 

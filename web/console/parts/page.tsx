@@ -1,5 +1,4 @@
 // What surrounds a screen: the bar at the top, and the warning about stale figures.
-import korean from '@madang/chat/texts/ko.json?console'
 import type { ComponentChildren } from 'preact'
 import { useLayoutEffect } from 'preact/hooks'
 import { Ui, useUi } from '../../ui/context'
@@ -7,13 +6,13 @@ import { Icon } from '../../ui/icons'
 import { explainCause } from '../../ui/texts/causes'
 import { useConsole, useTexts } from '../context'
 import { clock, moment } from '../format'
-import { explain } from '../texts'
+import { explain, translations } from '../texts'
 import '../styles/index.css'
 
 // newUi returns the state of a page. path leads from the page to the root of its listener, which a proxy may have moved.
 export function newUi(path: string): Ui {
   const url = new URL(path, location.href).href.replace(/\/$/, '')
-  return new Ui({ url, scope: url, mayFocus: () => true }, code => code === 'ko' ? korean : undefined, explainCause)
+  return new Ui({ url, scope: url, mayFocus: () => true }, translations, explainCause)
 }
 
 export function Brand({ name }: { name: string }) {

@@ -1,5 +1,9 @@
-import { question, type Texts } from './en'
+import type { question as inEnglish, Texts } from './en'
 
+export { default as shared } from '@madang/chat/texts/ko.json?console'
+
+// An import of its value would load the English texts too.
+const question: typeof inEnglish = (title, text, action, done) => ({ title, text, action, done })
 const digits = (n: number) => n.toLocaleString('ko')
 
 export const ko: Texts = {
