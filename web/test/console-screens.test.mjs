@@ -26,3 +26,17 @@ test('the console and the status page load only the language that they show', as
     }
   }
 })
+
+test('a report shows each version that was reported', async (t) => {
+  await call(node, 'ann', 'POST', '/rooms', { room: 'market', kind: 'public' })
+  const { seq } = await post(node, 'bob', 'market', 'Cheap watches')
+  const path = `/rooms/market/messages/${seq}`
+  const edit = async (text) => { assert.ok((await call(node, 'bob', 'POST', '/rooms/market/messages', { type: 'edit', target: seq, data: { text } })).seq) }
+  await call(node, 'ann', 'POST', `${path}/report`, { reason: 'spam' })
+  await edit('I know where you live')
+  await call(node, 'cy', 'POST', `${path}/report`, { reason: 'violence' })
+  await edit('Cheap watches')
+  const page = await browser.enter(t, node, '#/reports')
+  await shows(() => page.locator('article', { hasText: 'Cheap watches' }).locator('.text').allTextContents(), ['Cheap watches', 'I know where you live'])
+  await look(page, 'console-versions')
+})

@@ -67,6 +67,12 @@ function ReportCard({ report, isOnHold }: { report: Report; isOnHold: boolean })
         <span class="hint">{dotted(t.reports.count(report.count), moment(report.last_at, t))}</span>
       </div>
       {message ? <ul class="rows"><MessageRow message={message} /></ul> : <p class="soft inset">{report.omitted ? t.reports.omitted : t.reports.noCopy}</p>}
+      {(report.later as Message[] | undefined)?.map((version, index) => (
+        <div key={index} class="version">
+          <p class="hint">{t.reports.later}</p>
+          <ul class="rows"><MessageRow message={version} /></ul>
+        </div>
+      ))}
       <Reporters report={report} />
       {showsContext.value && <Context room={room} seq={seq} />}
       <div class="card-foot">

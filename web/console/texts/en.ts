@@ -476,6 +476,7 @@ export const en = {
     reportedAs: (reason: string) => `reported: ${reason}`,
     omitted: 'The copy is too large for this list. The context has the message.',
     noCopy: 'The copy of this message is no longer stored.',
+    later: 'Edited, and reported again as:',
     showContext: 'Show context',
     hideContext: 'Hide context',
     context: 'The conversation as it is now',

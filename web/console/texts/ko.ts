@@ -469,6 +469,7 @@ export const ko: Texts = {
     reportedAs: reason => `신고 사유: ${reason}`,
     omitted: '사본이 너무 커서 목록에 표시하지 않습니다. 앞뒤 대화에서 확인하세요.',
     noCopy: '이 메시지의 사본은 더 이상 보관되어 있지 않습니다.',
+    later: '수정된 뒤 다시 신고된 내용:',
     showContext: '앞뒤 대화 보기',
     hideContext: '앞뒤 대화 숨기기',
     context: '현재 대화 내용',
