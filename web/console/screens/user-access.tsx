@@ -15,7 +15,7 @@ export function Access({ route, room }: { route: Route; room: string }) {
   const t = useTexts()
   const check = (event: SubmitEvent) => {
     event.preventDefault()
-    location.hash = changed(route, { room: read(event.currentTarget, 'room') })
+    location.hash = changed(route, { access: read(event.currentTarget, 'room') })
   }
   return (
     <Card title={t.access.title}>

@@ -5,6 +5,7 @@ import type { Result } from '../api'
 import { useConsole, useTexts } from '../context'
 import { dotted } from '../format'
 import { Card, Loaded, Silent } from '../parts/card'
+import { RoomLink } from '../parts/names'
 import { changed, type Route } from '../route'
 import { wordsFor } from '../texts'
 import { usePoll } from '../use-poll'
@@ -64,6 +65,10 @@ function Answer(params: { room: string; seq: number; user: string }) {
         <>
           <Silent nodes={silent} />
           <div class="verdicts inset">
+            <p class="first-line">
+              <RoomLink room={room} />
+              <span class="hint">#{seq}</span>
+            </p>
             {devices.length === 0 && <State device={{ state, detail, device: '', filters: [] }} />}
             {devices.map(device => (
               <State key={device.device} device={device} />

@@ -76,7 +76,7 @@ export function User({ route }: { route: Route }) {
         <Events route={route} poll={events} />
         {hasAccount(user) && (
           <div class="stack">
-            <Access route={route} room={route.query['room'] ?? refusedRoom ?? ''} />
+            <Access route={route} room={route.query['access'] ?? route.query['room'] ?? refusedRoom ?? ''} />
             <Delivery route={route} />
             <Devices user={user} />
           </div>
