@@ -58,3 +58,15 @@ test('the answer about a delivery names its room, and stays when the access to a
   assert.equal(await delivery.innerText(), answer)
   await look(page, 'console-delivery')
 })
+
+test('the address of an unknown user has no actions', async (t) => {
+  const page = await browser.enter(t, node, '#/users/nobdy2')
+  await page.getByText('No such user').waitFor()
+  assert.equal(await page.locator('.head button').count(), 0)
+  await link(page, 'Use this id anyway').click()
+  await button(page, 'Disable').waitFor()
+
+  await call(node, 'script', 'POST', '/rooms', { room: 'reports', kind: 'public' })
+  await go(page, '#/users/script')
+  await page.locator('.head', { hasText: 'script' }).getByRole('button', { name: 'Disable' }).waitFor()
+})

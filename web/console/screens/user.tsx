@@ -37,19 +37,25 @@ export async function hasLoggedIn(api: Api, user: string): Promise<boolean> {
   }
 }
 
+// isListed finds a user who has neither a profile nor a connection, such as one who only calls the HTTP API.
+async function isListed(api: Api, user: string): Promise<boolean> {
+  const { users } = await api.call('user.search', { q: user.slice(0, 60), limit: 200 })
+  return users.some(found => found.user === user)
+}
+
 export function User({ route }: { route: Route }) {
   const t = useTexts()
   const { api } = useConsole()
   const addressOf = useAddressOf()
   const user = route.id
-  const isTyped = Boolean(route.query['typed'])
+  const isKnown = Boolean(route.query['known']) // any other address may contain a typo
   const { profile, exists } = usePoll(async () => {
     const profile = await loadProfile(api, user)
-    return { profile, exists: !isTyped || profile !== null || !hasAccount(user) || await hasLoggedIn(api, user) }
-  }, [isTyped]).data.value ?? {}
+    return { profile, exists: isKnown || profile !== null || !hasAccount(user) || await hasLoggedIn(api, user) || await isListed(api, user) }
+  }, [isKnown]).data.value ?? {}
   const events = usePoll(() => api.call('user.events', { user, limit: 200 }), [])
   const refusedRoom = events.data.value?.events.find(event => event.code && event.room)?.room
-  const isUnknown = isTyped && exists === false
+  const isUnknown = !isKnown && exists === false
   const held = profile?.removed?.held_rooms
   const about = (
     <>
@@ -63,7 +69,7 @@ export function User({ route }: { route: Route }) {
     <>
       <Head title={user} about={about} back={[addressOf('users'), t.screens.users]} picture={<Avatar id={user} name={profile?.name ?? user} />}>
         {isUnknown
-          ? <a class="button" href={addressOf('users', user)}>{t.user.useAnyway}</a>
+          ? <a class="button" href={addressOf('users', user, { known: '1' })}>{t.user.useAnyway}</a>
           : hasAccount(user) && profile !== undefined && !profile?.deleted && <Actions user={user} isDisabled={profile?.disabled ?? false} />}
       </Head>
       {held && (

@@ -20,15 +20,13 @@ export function Users({ route }: { route: Route }) {
   const q = route.query['q']
   const pages = usePages<string>(q)
   const poll = usePoll(() => api.call('user.search', { q, after: pages.cursor, limit: 50 }), [q, pages.cursor])
-  // typedAddress leads to an id that may be a typo. Any other link comes from a record, which proves that its user exists.
-  const typedAddress = (user: string) => addressOf('users', user, { typed: '1' })
   const overlay = useOverlay()
   // An exact id wins over another spelling or a display name. Several matches stay in the list.
   const open = (typed: string) => void overlay.attempt(async () => {
     const { users } = await api.call('user.search', { q: typed, limit: 200 })
     const [match, second] = users.filter(({ user, name }) => [user, name].some(text => text?.toLowerCase() === typed.toLowerCase()))
     const isExact = !match || users.some(({ user }) => user === typed) || await hasLoggedIn(api, typed)
-    location.hash = isExact ? typedAddress(typed) : second ? changed(route, { q: typed }) : addressOf('users', match.user)
+    location.hash = isExact ? addressOf('users', typed) : second ? changed(route, { q: typed }) : addressOf('users', match.user)
   })
   const columns: Column<Profile>[] = [
     { title: t.user.user, kind: 'main', cell: profile => <Person profile={profile} /> },
@@ -39,7 +37,7 @@ export function Users({ route }: { route: Route }) {
       <Head title={t.screens.users} about={t.user.about}><Invite route={route} /></Head>
       <div class="toolbar toolbar-start">
         <Search route={route} label={t.user.search} onEnter={open} />
-        {q && <a class="button" href={typedAddress(q)}>{t.user.open(q)}</a>}
+        {q && <a class="button" href={addressOf('users', q)}>{t.user.open(q)}</a>}
       </div>
       <div class="card">
         <Loaded poll={poll}>
