@@ -27,6 +27,7 @@ type addressState struct {
 	Seq     uint64 `json:"seq"`              // of the newest contact message
 	Status  string `json:"status,omitempty"` // addressConfirmed, mailUnsubscribed, or that of the mail with the code
 	IsWrong bool   `json:"wrong,omitempty"`  // that message has a wrong code
+	Again   uint64 `json:"again,omitempty"`  // seq of the last message that asked for the code after a refusal
 }
 
 // codeOf returns the six digits that confirm an address in this conversation.
@@ -36,7 +37,8 @@ func (c *mailCheck) codeOf(address string) string {
 	return fmt.Sprintf("%06d", n%1_000_000)
 }
 
-// confirm reports whether an address may get answers. If not, it mails the code once. isDue says that an answer waits.
+// confirm reports whether an address may get answers. If not, it mails the code once, and again if the visitor
+// repeats an address that the mail server has refused. isDue says that an answer waits.
 func (c *mailCheck) confirm(ctx context.Context, to Contact, isDue bool) (bool, error) {
 	if to.seq == 0 {
 		return true, nil
@@ -44,6 +46,12 @@ func (c *mailCheck) confirm(ctx context.Context, to Contact, isDue bool) (bool, 
 	a, id := &c.state.Address, c.mailID(to.Email, "code")
 	if a.Hash != id[:8] {
 		*a = addressState{Hash: id[:8]}
+	}
+	if a.Status == mailFailed && a.Seq != to.seq && to.code == "" {
+		a.Status, a.Again = "", to.seq
+	}
+	if a.Again != 0 {
+		id = c.mailID(to.Email, fmt.Sprint("code", a.Again)) // The queue remembers the refusal of the earlier id.
 	}
 	isSigned := strings.EqualFold(to.Email, attributeOf(c.room, attributeCustomerEmail))
 	if isSigned || hmac.Equal([]byte(to.code), []byte(c.codeOf(to.Email))) {

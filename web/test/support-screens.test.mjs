@@ -137,3 +137,41 @@ for (const rate of [1, 6]) {
     await admin.call('state.set', { room: 'desk', key: 'duty', data: {} })
   })
 }
+
+async function leaveAddress(t, address, options) {
+  const panel = await openPanel(await pages.visit(t, shop, options))
+  await say(panel, 'Where is my parcel?')
+  await panel.getByLabel('E-mail address').fill(address)
+  await button(panel, 'Save').click()
+  return panel
+}
+
+async function enterCode(panel, code) {
+  await panel.getByLabel('Code').fill(code)
+  await button(panel, 'Confirm').click()
+}
+
+async function codeFor(address) {
+  const find = () => mail.received.find(({ to }) => to === address)
+  await until(find)
+  return /^\d{6}$/m.exec(find().text)[0]
+}
+
+test('the panel reports an address that the mail server refuses, and sends the code again', async (t) => {
+  mail.unknown.add('new@example.com')
+  const panel = await leaveAddress(t, 'new@example.com', { colorScheme: 'dark' })
+  await panel.getByText('We couldn’t send a mail to new@example.com. Check the address.').waitFor()
+  assert.equal(await panel.getByLabel('Code').count(), 0)
+  await look(panel.page(), 'widget-refused', panel)
+  const arabic = await panel.page().context().newPage()
+  await arabic.goto(`${node.url}/support/panel/?desk=shop&lang=ar`)
+  await button(arabic, 'إعادة إرسال الرمز').waitFor()
+  await look(arabic, 'widget-refused-arabic')
+  await arabic.close()
+  mail.unknown.clear()
+  await button(panel, 'Send the code again').click()
+  await panel.getByText('enter the code that we have sent').waitFor()
+  await enterCode(panel, await codeFor('new@example.com'))
+  await panel.getByText('We’ll also answer to new@example.com.').waitFor()
+  assert.equal(mail.received.filter(({ to }) => to === 'new@example.com').length, 1)
+})

@@ -64,3 +64,22 @@ func TestVisitorAloneCausesThreeCodes(t *testing.T) {
 		c.expectMailStatus("unconfirmed")
 	})
 }
+
+func TestRefusedCodeIsSentAgainOnRequest(t *testing.T) {
+	withMail(t, func(_ *testing.T, s *deskShop, box *postbox) {
+		c, address := s.waitingTalk(), object{"email": "kim@example.com"}
+		box.refusal.Store(new("550"))
+		c.send(c.visitor, "contact", address)
+		box.after(time.Second, 0)
+		c.send(c.visitor, "contact", object{"email": "kim@example.com", "code": "guess"})
+		box.after(time.Minute, 0)
+		c.expectAddress(object{"status": "failed"})
+
+		// Only a refusal allows another code.
+		for _, mails := range []int{1, 0} {
+			again := c.send(c.visitor, "contact", address)
+			box.after(time.Second, mails)
+			c.expectAddress(object{"status": "sent", "seq": again.Seq})
+		}
+	})
+}

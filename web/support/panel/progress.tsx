@@ -1,5 +1,5 @@
 // What stands between the messages and the text field: typing, the place in the queue, and the forms for an address and a rating.
-import type { Room } from '@madang/chat'
+import type { Message, Room } from '@madang/chat'
 import { useSignal } from '@preact/signals'
 import { useRef } from 'preact/hooks'
 import { nameOf } from '../../ui/content'
@@ -18,6 +18,8 @@ interface Props { visit: Visit; room: Room; info: DeskInfo | undefined; status: 
 function lastOf(room: Room, type: string, after = 0) {
   return room.messages.findLast(message => message.type === type && message.status !== 'refused' && (message.seq ?? Infinity) > after)
 }
+
+const hasCode = (message: Message | undefined) => message?.type === 'contact' && (message.data as Contact | undefined)?.code !== undefined
 
 // addressIn returns the visitor's newest address, unless the desk would skip it.
 function addressIn(room: Room): string | undefined {
@@ -96,14 +98,24 @@ function Address({ visit, room, info, status }: Props) {
   if (isChanging.value) return <div class="card" ref={focusField}><ContactForm hint={t.changeAddress} current={email} send={send} /></div>
   const change = !visit.isMailed && <button type="button" class="link" onClick={() => { isChanging.value = true }}>{t.changeAddress}</button>
   const { address } = room.state.get('mail')?.data as MailState | undefined ?? {}
-  const checked = address?.seq === lastOf(room, 'contact')?.seq ? address : undefined
+  const contact = lastOf(room, 'contact')
+  const checked = address?.seq === contact?.seq ? address : undefined
   if (checked?.status === 'unsubscribed') return <p class="step address">{t.unsubscribed}{change}</p>
   if (!info.mail || visit.isMailed || checked?.status === 'confirmed') {
     return <p class="step address">{(info.mail ? t.answerTo : t.hasContact)(email)}{change}</p>
   }
+  if (checked?.status === 'failed') {
+    return (
+      <div class="card">
+        <p class="problem address" role="alert">{t.addressRefused(email)}</p>
+        <p>{change} <button type="button" class="link" onClick={() => { visit.send({ type: 'contact', data: { email, lang } }) }}>{t.sendCodeAgain}</button></p>
+      </div>
+    )
+  }
+  const isSent = (checked ?? (hasCode(contact) ? address : undefined))?.status === 'sent'
   return (
     <form class="card" onSubmit={submitted('code', code => { visit.send({ type: 'contact', data: { email, lang, code } }) })}>
-      <p class="hint">{t.enterCode(email)} {change}</p>
+      <p class="hint">{(isSent ? t.enterCode : t.codeComes)(email)} {change}</p>
       {checked?.wrong && <p class="problem" role="alert">{t.wrongCode}</p>}
       <div class="field card-row">
         <input name="code" inputMode="numeric" pattern=" *[0-9]{6} *" required autocomplete="one-time-code" aria-label={t.code} placeholder={t.code} />
