@@ -175,3 +175,28 @@ test('the panel reports an address that the mail server refuses, and sends the c
   await panel.getByText('We’ll also answer to new@example.com.').waitFor()
   assert.equal(mail.received.filter(({ to }) => to === 'new@example.com').length, 1)
 })
+
+async function openAsCustomer(t, sub, email) {
+  const page = await pages.visit(t, shop)
+  const jwt = await new SignJWT({ email }).setProtectedHeader({ alg: 'HS256' }).setSubject(sub).setExpirationTime('30m').sign(new TextEncoder().encode(secret))
+  await launcher(page).waitFor()
+  await page.evaluate((token) => { window.Madang.identify(token) }, jwt)
+  return openPanel(page)
+}
+
+test('a customer with a signed address is not asked for one, and attempts at a code add no bubbles', async (t) => {
+  const panel = await openAsCustomer(t, 'auth0|64f1c2', 'hana@example.com')
+  await say(panel, 'Is it in stock?')
+  await panel.getByText('We’ll also answer to hana@example.com.').waitFor()
+  assert.equal(await panel.getByLabel('E-mail address').count(), 0)
+
+  await button(panel, 'Change address').click()
+  await panel.getByLabel('E-mail address').fill('work@example.com')
+  await button(panel, 'Save').click()
+  const code = await codeFor('work@example.com')
+  await enterCode(panel, code === '000000' ? '000001' : '000000')
+  await panel.getByText('This code is wrong.').waitFor()
+  await enterCode(panel, code)
+  await panel.getByText('We’ll also answer to work@example.com.').waitFor()
+  assert.equal(await panel.locator('article').count(), 2)
+})

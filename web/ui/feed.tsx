@@ -29,6 +29,7 @@ interface Props {
   isLoading?: boolean            // the view may lack the newest messages, so the read mark stays
   sent: Signal<number>           // the composer's count of sent messages; the feed scrolls to its end when the count rises
   target?: Signal<Target | null> // the feed scrolls there as soon as the view has the message, and then clears it
+  hasRow?: (message: Message) => boolean // without it, all messages have a row
 }
 
 interface State {
@@ -68,8 +69,8 @@ export class Feed extends Component<Props, State> {
   }
 
   private get lines(): FeedRows {
-    const source = this.props.view.messages
-    if (this.folded?.source !== source) this.folded = { ...rowsOf(source), source }
+    const { view: { messages: source }, hasRow } = this.props
+    if (this.folded?.source !== source) this.folded = { ...rowsOf(hasRow ? source.filter(hasRow) : source), source }
     return this.folded
   }
 

@@ -24,7 +24,7 @@ export function codeIn(query: string, t: Texts): string | undefined {
 
 // lineOf returns a text for the types of messages that only visitors and bots send.
 export function lineOf({ type, data }: Pick<Message, 'type' | 'data'>, t: Texts): string | undefined {
-  if (type === 'contact') return t.leftContact
+  if (type === 'contact') return textIn(data, 'code') ? t.enteredCode : t.leftContact
   if (type === 'handover') return t.askedForPerson
   if (type !== 'rating') return undefined
   const { score } = fieldsOf(data)

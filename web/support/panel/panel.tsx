@@ -17,11 +17,14 @@ import { explain } from '../../ui/texts'
 import { withOwn } from '../../ui/texts/own'
 import type { DeskInfo, Status } from '../wire'
 import { isEndedLogin } from './desk'
-import { Away, Progress } from './progress'
+import { Away, hasCode, Progress } from './progress'
 import { usePanelTexts, type PanelUi } from './ui'
 import type { Connection, Visit } from './visit'
 
 const retryAfter = 3000
+
+// The form answers an attempt at the code, unless the node has refused the message itself.
+const hasRow = (message: Message) => !hasCode(message) || message.status === 'refused'
 
 interface Props {
   ui: PanelUi
@@ -94,7 +97,7 @@ function Content({ ui, visit, info: { value: info }, isOpen: { value: isOpen }, 
   return (
     <div class="panel" onKeyDown={escape}>
       <Header info={info} status={status} link={chat.suspended ? 'suspended' : chat.behind ? 'behind' : link} close={close} />
-      {hasFeed && <Feed key={room} sent={sent} view={room} actions={actions} language={t.code} line={0} />}
+      {hasFeed && <Feed key={room} sent={sent} view={room} actions={actions} language={t.code} line={0} hasRow={hasRow} />}
       {!hasFeed && <Welcome info={info} visit={visit} isLoading={!!login && !isLoaded && !hasEnded} isOffline={link === 'offline'} hasEnded={hasEnded} />}
       <Held visit={visit} />
       {isLoaded && <Announcer view={room} me={me} />}

@@ -19,7 +19,7 @@ function lastOf(room: Room, type: string, after = 0) {
   return room.messages.findLast(message => message.type === type && message.status !== 'refused' && (message.seq ?? Infinity) > after)
 }
 
-const hasCode = (message: Message | undefined) => message?.type === 'contact' && (message.data as Contact | undefined)?.code !== undefined
+export const hasCode = (message: Message | undefined) => message?.type === 'contact' && (message.data as Contact | undefined)?.code !== undefined
 
 // addressIn returns the visitor's newest address, unless the desk would skip it.
 function addressIn(room: Room): string | undefined {
@@ -84,10 +84,12 @@ function Address({ visit, room, info, status }: Props) {
   useChanges(room)
   const { panel: t, code: lang } = usePanelTexts()
   const isChanging = useSignal(false)
-  const email = addressIn(room)
+  const typed = addressIn(room)
+  const signed: unknown = room.attributes['customer_email']
   const wasAsked = useRef(false) // the form stays when the status changes, because the visitor may be typing
   if (!info) return null
   wasAsked.current ||= isUnattended(info, status)
+  const email = typed ?? (wasAsked.current && isAddress(signed) ? signed : undefined)
   const send = (data: Contact) => {
     if (data.email !== email) visit.send({ type: 'contact', data })
     isChanging.value = false
@@ -101,7 +103,7 @@ function Address({ visit, room, info, status }: Props) {
   const contact = lastOf(room, 'contact')
   const checked = address?.seq === contact?.seq ? address : undefined
   if (checked?.status === 'unsubscribed') return <p class="step address">{t.unsubscribed}{change}</p>
-  if (!info.mail || visit.isMailed || checked?.status === 'confirmed') {
+  if (!info.mail || !typed || visit.isMailed || checked?.status === 'confirmed') {
     return <p class="step address">{(info.mail ? t.answerTo : t.hasContact)(email)}{change}</p>
   }
   if (checked?.status === 'failed') {

@@ -62,6 +62,7 @@ export const en = {
   },
   typing: 'Typing…',
   leftContact: 'Left contact details',
+  enteredCode: 'Entered a code for the address',
   askedForPerson: 'Asked for an operator',
   rated: (score: number) => `Rated ${score} of 5`,
   answer: 'Answer',

@@ -57,6 +57,7 @@ export const ko: Texts = {
   status: { bot: '봇 응대 중', waiting: '대기 중', mine: '내가 상담 중', open: name => `${name} 상담 중`, closed: '종료됨', spam: '스팸', erase: '삭제 중' },
   typing: '입력 중…',
   leftContact: '연락처를 남겼습니다',
+  enteredCode: '주소 확인 코드를 입력했습니다',
   askedForPerson: '상담원 연결을 요청했습니다',
   rated: score => `만족도 5점 중 ${score}점`,
   answer: '답변',
