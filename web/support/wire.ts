@@ -102,6 +102,7 @@ export interface RatedRecord {
 // The attributes of a customer's conversation.
 export interface CustomerAttributes {
   customer?: string
+  customer_email?: string
   identified_at?: number // the conversation was anonymous until then
 }
 

@@ -11,9 +11,9 @@ import { useApp, useDesk, useTexts } from './context'
 import { isFree } from './desk'
 import { isAsShown } from './header'
 
-interface Props { id: string; room: Room; intent: Signal<Intent | null>; sent: Signal<number> }
+interface Props { id: string; isSpam: boolean; room: Room; intent: Signal<Intent | null>; sent: Signal<number> }
 
-export function Answer({ id, room, intent, sent }: Props) {
+export function Answer({ id, isSpam, room, intent, sent }: Props) {
   const { ui: { overlay } } = useApp()
   const desk = useDesk()
   const t = useTexts()
@@ -58,7 +58,7 @@ export function Answer({ id, room, intent, sent }: Props) {
       <button type="button" class="button" onClick={() => { void claim(isAsShown(ticket)) }}>{action}</button>
     </div>
   )
-  if (!ticket) return offer(t.isClosed, t.reopen)
+  if (!ticket) return offer(isSpam ? t.isSpam : t.isClosed, t.reopen)
   if (!hasField) return ticket.status === 'open' ? offer(t.isWith(desk.nameOf(ticket.operator)), t.takeOver) : null
   return (
     <div class="answer" ref={box}>

@@ -9,15 +9,15 @@ import { IconButton } from '../../ui/icons'
 import { useChanges } from '../../ui/live'
 import type { Actions } from '../../ui/row-props'
 import { explain } from '../../ui/texts'
-import { roomOf } from '../wire'
+import { jobUser, roomOf } from '../wire'
 import { Answer } from './answer'
 import { useApp, useDesk, useTexts } from './context'
-import { conversationOf, hasCode, isVisitor } from './desk'
+import { conversationOf, hasCode, isVisitor, textIn } from './desk'
 import { Details } from './details'
 import { Header } from './header'
 import { useIsOnline, useRevision } from './loading'
-import { Notes, useNotes } from './notes'
-import { Reach } from './reach'
+import { Notes, useRecords } from './notes'
+import { Reach, useReach } from './reach'
 import { Transcript } from './transcript'
 import { lineOf, signedName, visitorName } from './visitor'
 
@@ -52,7 +52,10 @@ export function Conversation({ id }: { id: string }) {
   const record = desk.messages.value.findLast(({ type }) => type === 'rated')?.seq // a rating makes no ticket
   const transcript = useTranscript(room, [ticket?.status, ticket?.head, record].join())
   const isOnline = useIsOnline()
-  const notes = useNotes(id)
+  const reach = useReach(id)
+  const records = useRecords(id)
+  const notes = records.filter(({ type }) => type === 'note')
+  const isSpam = textIn(records.findLast(({ type, from }) => type === 'closed' && from.id === jobUser)?.data, 'status') === 'spam'
   const showsSide = useSignal(false) // where the frame is too narrow for both
   const intent = useSignal<Intent | null>(null)
   const sent = useSignal(0)
@@ -90,7 +93,7 @@ export function Conversation({ id }: { id: string }) {
   return (
     <>
       <section class={showsSide.value ? 'talk is-covered' : 'talk'} aria-label={name}>
-        <Header id={id} name={name} seen={seen} isTyping={room.typing.some(user => isVisitor(user.id))}>
+        <Header id={id} name={name} seen={seen} isSpam={isSpam} isTyping={room.typing.some(user => isVisitor(user.id))}>
           <span class="side-opener">
             <IconButton icon="person" label={t.details} expanded={showsSide.value} onClick={() => { showsSide.value = !showsSide.value }} />
             {notes.length > 0 && <span class="count" aria-hidden="true">{notes.length}</span>}
@@ -99,15 +102,15 @@ export function Conversation({ id }: { id: string }) {
         {isLoaded
           ? <><Feed sent={sent} view={transcript} actions={actions} target={route.target} language={t.code} line={0} /><Announcer view={transcript} me={me} /></>
           : <p class="nothing" role="status">{isOnline ? t.loadingPart : t.problem.offline}</p>}
-        <Reach key={id} id={id} />
-        <Answer id={id} room={room} intent={intent} sent={sent} />
+        <Reach {...reach} />
+        <Answer id={id} isSpam={isSpam} room={room} intent={intent} sent={sent} />
       </section>
       <section class={showsSide.value ? 'side is-open' : 'side'} aria-label={t.details}>
         <div class="bar">
           <h1>{t.visitorTitle}</h1>
           <IconButton class="side-closer" icon="close" label={t.closeDetails} onClick={() => { showsSide.value = false }} />
         </div>
-        <Details id={id} name={name} messages={transcript.stored} />
+        <Details id={id} name={name} messages={transcript.stored} address={reach.mail?.address} />
         <Notes id={id} notes={notes} />
       </section>
     </>

@@ -11,6 +11,7 @@ interface Props {
   id: string
   name: string
   seen: number | undefined // seq of the newest message in the page
+  isSpam: boolean // at its last close
   isTyping: boolean
   children: ComponentChildren
 }
@@ -22,7 +23,7 @@ export function isAsShown(shown: Ticket | undefined): (ticket: Ticket | undefine
   return ticket => ticket?.status === shown?.status && ticket?.operator === shown?.operator
 }
 
-export function Header({ id, name, seen, isTyping, children }: Props) {
+export function Header({ id, name, seen, isSpam, isTyping, children }: Props) {
   const { route, ui: { overlay } } = useApp()
   const desk = useDesk()
   const t = useTexts()
@@ -52,7 +53,7 @@ export function Header({ id, name, seen, isTyping, children }: Props) {
     overlay.showPopup(event.currentTarget as Element, t.handOver, () => <Operators desk={desk} ticket={ticket} change={change} />)
   }
 
-  const status = ticket?.status ?? 'closed'
+  const status = ticket?.status ?? (isSpam ? 'spam' : 'closed')
   const state = status !== 'open' ? t.status[status] : desk.isMine(ticket) ? t.status.mine : t.status.open(desk.nameOf(ticket?.operator))
   return (
     <div class="bar">

@@ -11,15 +11,15 @@ import { deskRoom } from '../wire'
 import { useApp, useDesk, useTexts } from './context'
 import { textIn } from './desk'
 
-// useNotes joins the notes that a search finds with the newest messages of the desk, oldest first.
-export function useNotes(id: string): Message[] {
+// useRecords returns the notes and records of a conversation. It joins those that a search finds with the newest messages of the desk, oldest first.
+export function useRecords(id: string): Message[] {
   const desk = useDesk()
   const found = useMemo(() => desk.chat.findMessages(id, { room: deskRoom }), [id])
   useChanges(found)
   useEffect(() => { if (found.hasMore) found.more().catch(() => undefined) }, [found.items]) // a reconnect loads them again
   useEffect(() => desk.room.on('revised', () => { found.reload().catch(() => undefined) }), [found])
   const all = new Map([...found.items, ...desk.messages.value].map(message => [message.seq ?? message.key, message]))
-  return [...all.values()].filter(({ type, data }) => type === 'note' && textIn(data, 'conversation') === id).sort((a, b) => a.at - b.at)
+  return [...all.values()].filter(({ data }) => textIn(data, 'conversation') === id).sort((a, b) => a.at - b.at)
 }
 
 export function Notes({ id, notes }: { id: string; notes: Message[] }) {

@@ -25,11 +25,10 @@ async function load(chat: Chat, id: string): Promise<Found> {
   return { hasLeft: !online.some(({ user }) => user === visitorOf(id)), mail: state?.data }
 }
 
-export function Reach({ id }: { id: string }) {
+export function useReach(id: string): Found {
   const { chat } = useDesk()
-  const t = useTexts()
   const isOnline = useIsOnline()
-  const [{ hasLeft, mail }, setFound] = useState<Found>({})
+  const [found, setFound] = useState<Found>({})
   useEffect(() => {
     const refresh = () => {
       if (isOnline && !document.hidden) load(chat, id).then(setFound, () => undefined) // the transcript shows what is wrong
@@ -40,6 +39,11 @@ export function Reach({ id }: { id: string }) {
       clearInterval(timer)
     }
   }, [isOnline])
+  return found
+}
+
+export function Reach({ hasLeft, mail }: Found) {
+  const t = useTexts()
   const mailed =
     mail?.status === 'sent' ? t.mailSent(exactTime(mail.at ?? 0, t)) : mail?.status && t.mailNotSent[mail.status]
   return (

@@ -73,6 +73,7 @@ export const en = {
   isWith: (name: string) => `${name} is answering this visitor.`,
   takeOver: 'Take over',
   isClosed: 'This conversation is closed.',
+  isSpam: 'This conversation was marked as spam. Reopening it lifts the visitor’s ban.',
   reopen: 'Reopen',
   handOver: 'Hand over',
   nobodyElse: 'No other operator is on duty.',

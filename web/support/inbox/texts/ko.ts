@@ -68,6 +68,7 @@ export const ko: Texts = {
   isWith: name => `${name} 님이 상담하고 있습니다.`,
   takeOver: '내가 맡기',
   isClosed: '종료된 상담입니다.',
+  isSpam: '스팸으로 처리된 상담입니다. 다시 열면 고객의 차단이 해제됩니다.',
   reopen: '다시 열기',
   handOver: '넘기기',
   nobodyElse: '근무 중인 다른 상담원이 없습니다.',
