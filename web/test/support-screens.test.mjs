@@ -236,3 +236,17 @@ test('a conversation that was marked as spam says so, also long after, until it 
   await inbox.getByText('This conversation is closed.').waitFor()
   assert.equal(await state(), 'Closed')
 })
+
+test('a new visitor learns that the desk is suspended, and is greeted when it resumes', async (t) => {
+  const own = await start()
+  t.after(() => own.stop())
+  await (await deskAdmin(t, own.url)).close()
+  const suspend = async (suspended) => { assert.equal((await call(own, 'admin', 'PUT', '/namespaces/shop', { suspended })).code, undefined) }
+  await suspend(true)
+  const panel = await openPanel(await pages.visit(t, await startShop(t, own.url)))
+  await panel.getByText('This chat service is suspended.').waitFor()
+  assert.match(await panel.locator('header').innerText(), /isn’t available/)
+  await look(panel.page(), 'widget-suspended', panel)
+  await suspend(false)
+  await panel.getByText('How can we help?').waitFor()
+})

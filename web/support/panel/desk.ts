@@ -17,4 +17,7 @@ export function logInVisitor(node: string, { token, identity }: { token?: string
 
 export const unsubscribe = (token: string): Promise<unknown> => request(url, `${path}/unsubscribe`, { body: { token } })
 
+// isUnavailable reports whether the node has answered that the desk is suspended or does not exist.
+export const isUnavailable = (error: unknown): boolean => error instanceof ChatError && ['suspended', 'not_found'].includes(error.code)
+
 export const isEndedLogin = (error: unknown): boolean => error instanceof ChatError && ['unauthenticated', 'token_expired'].includes(error.code)

@@ -1,6 +1,6 @@
 // The panel's page. It follows the loader of the site around it. Without a site, it is a chat page of its own.
 import { keepTrying, loadPart } from '@madang/chat/parts'
-import { effect, signal } from '@preact/signals'
+import { computed, effect, signal } from '@preact/signals'
 import { render } from 'preact'
 import { keepInTab, keptInTab } from '../../ui/memory'
 import type { PageState, PanelState } from '../loader/messages'
@@ -37,8 +37,8 @@ function report(wantsClose = false): void {
 function refresh(): void {
   describeDesk(visit.node).then(found => {
     info.value = found
-    ui.isUnreachable.value = false
-  }, () => { ui.isUnreachable.value = true }) // the first message shows the reason
+    ui.infoProblem.value = undefined
+  }, (error: unknown) => { ui.infoProblem.value = error })
 }
 
 // The node's policy lets only the desk's origins be the parent. Messages of other windows and origins are ignored.
@@ -74,9 +74,10 @@ effect(() => {
   document.documentElement.style.setProperty('--brand', info.value?.color ?? '')
 })
 effect(() => { if (isOpen.value) refresh() })
+const pause = computed(() => ui.infoProblem.value ? retryEvery : refreshEvery)
 effect(() => {
   if (!isOpen.value) return undefined
-  const timer = setInterval(refresh, ui.isUnreachable.value ? retryEvery : refreshEvery)
+  const timer = setInterval(refresh, pause.value)
   return () => { clearInterval(timer) }
 })
 

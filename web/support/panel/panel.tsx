@@ -16,7 +16,7 @@ import type { Actions } from '../../ui/row-props'
 import { explain } from '../../ui/texts'
 import { withOwn } from '../../ui/texts/own'
 import type { DeskInfo, Status } from '../wire'
-import { isEndedLogin } from './desk'
+import { isEndedLogin, isUnavailable } from './desk'
 import { Away, hasCode, Progress } from './progress'
 import { usePanelTexts, type PanelUi } from './ui'
 import type { Connection, Visit } from './visit'
@@ -91,14 +91,18 @@ function Content({ ui, visit, info: { value: info }, isOpen: { value: isOpen }, 
   const begun = useRef<object | undefined>(undefined)
   if (hasFeed) begun.current = room
   const isAnswered = room.messages.some(({ from }) => from.id === status?.operator?.id)
-  const deskLink = ui.isUnreachable.value ? 'offline' : info ? 'online' : 'connecting'
+  const infoProblem = ui.infoProblem.value
+  const unavailable = isUnavailable(infoProblem) ? explain(infoProblem, t, t.panel.start) : undefined
+  const deskLink = unavailable ? 'unavailable' : infoProblem ? 'offline' : info ? 'online' : 'connecting'
   const link = login && !hasEnded ? chat.status : deskLink // a visitor has no connection before the first message
   const escape = (event: KeyboardEvent) => { if (event.key === 'Escape' && !isComposing(event)) close?.() }
   return (
     <div class="panel" onKeyDown={escape}>
       <Header info={info} status={status} link={chat.suspended ? 'suspended' : chat.behind ? 'behind' : link} close={close} />
       {hasFeed && <Feed key={room} sent={sent} view={room} actions={actions} language={t.code} line={0} hasRow={hasRow} />}
-      {!hasFeed && <Welcome info={info} visit={visit} isLoading={!!login && !isLoaded && !hasEnded} isOffline={link === 'offline'} hasEnded={hasEnded} />}
+      {!hasFeed && (unavailable
+        ? <div class="welcome"><p class="hint">{unavailable}</p></div>
+        : <Welcome info={info} visit={visit} isLoading={!!login && !isLoaded && !hasEnded} isOffline={link === 'offline'} hasEnded={hasEnded} />)}
       <Held visit={visit} />
       {isLoaded && <Announcer view={room} me={me} />}
       {!hasEnded && begun.current === room && <Progress visit={visit} room={room} info={info} status={status} />}
@@ -111,14 +115,14 @@ function Content({ ui, visit, info: { value: info }, isOpen: { value: isOpen }, 
 }
 
 function Header({ info, status, link, close }: {
-  info: DeskInfo | undefined; status: Status | undefined; link: Chat['status'] | 'behind' | 'suspended'; close: Props['close']
+  info: DeskInfo | undefined; status: Status | undefined; link: Chat['status'] | 'behind' | 'suspended' | 'unavailable'; close: Props['close']
 }) {
   const { panel: t, agent, problem } = usePanelTexts()
   const operator = status?.status === 'open' ? status.operator : undefined
   const name = operator && (operator.name || agent)
   const presence = name ? t.helping(name) : info && (info.open ? t.here : t.away)
   const troubles: Partial<Record<typeof link, string>> = {
-    offline: t.connecting, connecting: t.opening, behind: t.behind, suspended: problem.suspended,
+    offline: t.connecting, connecting: t.opening, behind: t.behind, suspended: problem.suspended, unavailable: problem.unsupported,
   }
   const trouble = troubles[link]
   return (

@@ -29,7 +29,7 @@ class VisitDrafts extends Drafts {
 }
 
 export class PanelUi extends Ui {
-  readonly isUnreachable = signal(false) // the last request for info has failed
+  readonly infoProblem = signal<unknown>(undefined) // why the last request for info has failed
   readonly info = signal<DeskInfo | undefined>(undefined)
   // The texts of the site replace those of the desk.
   override readonly texts = computed(() => {
