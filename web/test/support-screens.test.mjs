@@ -250,3 +250,14 @@ test('a new visitor learns that the desk is suspended, and is greeted when it re
   await suspend(false)
   await panel.getByText('How can we help?').waitFor()
 })
+
+test('on a phone, Back leads from the details to the conversation, and then to the list', async (t) => {
+  const { conversation } = await ask(t, 'Hello from a phone')
+  const inbox = await openInbox(t, conversation, { viewport: { width: 360, height: 740 } })
+  await button(inbox, 'Details and notes').click()
+  await field(inbox, 'Note for the team').waitFor()
+  await inbox.goBack()
+  await bubble(inbox, 'Hello from a phone').waitFor()
+  await inbox.goBack()
+  await inbox.getByRole('tab', { name: 'Waiting' }).waitFor()
+})

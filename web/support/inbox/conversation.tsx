@@ -57,6 +57,7 @@ export function Conversation({ id }: { id: string }) {
   const notes = records.filter(({ type }) => type === 'note')
   const isSpam = textIn(records.findLast(({ type, from }) => type === 'closed' && from.id === jobUser)?.data, 'status') === 'spam'
   const showsSide = useSignal(false) // where the frame is too narrow for both
+  useLayoutEffect(() => showsSide.value ? route.closeOnBack(() => { showsSide.value = false }) : undefined, [showsSide.value])
   const intent = useSignal<Intent | null>(null)
   const sent = useSignal(0)
 
