@@ -12,8 +12,8 @@ export function colourOf(id: string): number {
 }
 
 // initials returns the given name of a Korean name, which is how people are called, and otherwise the first letter.
-function initials(name: string): string {
-  if (/^[가-힣]{3}$/.test(name)) return name.slice(1)
+function initials(name: string, isPerson: boolean): string {
+  if (isPerson && /^[가-힣]{3}$/.test(name)) return name.slice(1)
   const first = [...new Intl.Segmenter().segment(name.trim())][0]?.segment ?? '?'
   return first.toUpperCase()
 }
@@ -28,12 +28,12 @@ export function ownPicture(address: string | undefined, node: string): string | 
 export function Avatar({ id, name, picture, room, online, small }: {
   id: string; name: string; picture?: string | undefined; room?: boolean; online?: boolean; small?: boolean
 }) {
-  const { node, findPicture = ownPicture } = useUi()
+  const { node, texts, findPicture = ownPicture } = useUi()
   const address = findPicture(picture, node.value)
   const kind = `avatar colour-${colourOf(id)}${room ? ' avatar-room' : ''}${small ? ' avatar-small' : ''}`
   return (
     <span class={kind} aria-hidden="true">
-      {address ? <img src={address} alt="" /> : initials(name || id)}
+      {address ? <img src={address} alt="" /> : initials(name || id, name !== texts.value.agent)}
       {online && <span class="online-dot" />}
     </span>
   )

@@ -69,6 +69,7 @@ export function Away({ info: { opens_at: opensAt } }: { info: DeskInfo }) {
   const { locale, panel: t } = usePanelTexts()
   const date = opensAt && opensAt - Date.now() > week ? { month: 'long', day: 'numeric' } as const : {}
   const time = opensAt && new Date(opensAt).toLocaleString(locale, { ...date, weekday: 'long', hour: 'numeric', minute: '2-digit' })
+    .replace(/^\((.+?)\)/, '$1') // Korean puts a weekday in parentheses, even without a date before it
   return <p class="card-title"><Icon name="clock" />{time ? t.backAt(time) : t.backSoon}</p>
 }
 
