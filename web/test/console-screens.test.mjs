@@ -70,3 +70,18 @@ test('the address of an unknown user has no actions', async (t) => {
   await go(page, '#/users/script')
   await page.locator('.head', { hasText: 'script' }).getByRole('button', { name: 'Disable' }).waitFor()
 })
+
+test('each explanation of a delivery has one Korean translation', async (t) => {
+  const read = (path) => readFile(new URL(path, import.meta.url), 'utf8')
+  const source = (await read('../../node/inspect/delivery_states.go')).replace(/" \+\s+"/g, '')
+  const sentences = [...source.matchAll(/verdict\{state\w+, (?:fmt\.Sprintf\()?"([^"]+)"/g)].map(([, sentence]) => sentence)
+  const phrases = [.../details: \{\n(.+?)\n {4}\},/s.exec(await read('../console/texts/ko.ts'))[1].matchAll(/^ +'(.+?)':/gm)].map(([, phrase]) => phrase)
+  assert.deepEqual(sentences.map((sentence) => phrases.filter((phrase) => sentence.includes(phrase))), phrases.map((phrase) => [phrase]))
+
+  await call(node, 'ann', 'POST', '/rooms', { room: 'secret', kind: 'private' })
+  await call(node, 'eve', 'GET', '/me')
+  const { seq } = await post(node, 'ann', 'secret', 'hello')
+  const page = await browser.enter(t, node, `#/users/eve?room=secret&seq=${seq}`, { locale: 'ko', colorScheme: 'dark' })
+  await page.getByText('공개 채팅방이 아니며, 사용자가 멤버가 아닙니다.').waitFor()
+  await look(page, 'console-korean')
+})

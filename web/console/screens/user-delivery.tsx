@@ -89,7 +89,7 @@ function State({ device: { device, node, state, detail, filters } }: { device: D
       <Icon name={({ good: 'check', warn: 'clock', bad: 'block' } as const)[tone]} />
       <div>
         <b>{wordsFor(t.delivery.states, state)}</b> <bdi>{device && dotted(device, node ?? t.devices.offline)}</bdi>
-        <p lang="en">{detail}</p>
+        <Detail text={detail} />
         {filters.map(({ filter, qos }) => (
           <p key={filter}>
             <code>{filter}</code> QoS {qos}
@@ -98,4 +98,12 @@ function State({ device: { device, node, state, detail, filters } }: { device: D
       </div>
     </div>
   )
+}
+
+// Detail shows the node's explanation. One of a newer node may have no translation.
+function Detail({ text }: { text: string }) {
+  const [topic = ''] = /\S+\/\S+(?=\.$)/.exec(text) ?? []
+  const sentence = text.replace(topic, '')
+  const [, translated] = Object.entries(useTexts().delivery.details).find(([phrase]) => sentence.includes(phrase)) ?? []
+  return translated ? <p>{translated.replace('{topic}', () => topic)}</p> : <p lang="en">{text}</p>
 }

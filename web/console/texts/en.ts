@@ -295,6 +295,8 @@ export const en = {
       no_session: 'No session',
       no_such_user: 'No such user',
     },
+    // The translations of the node's explanations, by a phrase that only one of them contains.
+    details: {} as Record<string, string>,
   },
   devices: {
     title: 'Devices',
