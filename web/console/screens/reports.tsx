@@ -145,11 +145,26 @@ function Actions({ report: { room, seq, from, resolution }, isOnHold }: { report
   const questions: Question[] = [{ ...t.reports.dismiss, hasReason: true, run: answers => resolve('dismiss', answers) }]
   if (!isOnHold) questions.push(resolving('delete', moderation.deleteMessage(seq)))
   if (from && from !== 'deleted~') questions.push(resolving('mute', moderation.restrict('mute', from)), resolving('ban', moderation.restrict('ban', from)))
-  // A mute or a ban leaves the message in the room.
-  const offered = !resolution ? questions : !isOnHold && ['mute', 'ban'].includes(resolution.action) ? [moderation.deleteMessage(seq)] : []
-  return offered.length > 0 && (
+  if (resolution) return ['mute', 'ban'].includes(resolution.action) && <LaterDeletion room={room} seq={seq} isOnHold={isOnHold} />
+  return (
     <div class="actions">
-      {offered.map(question => <Action key={question.action} label={question.action} isDangerous={question.isDangerous ?? false} onClick={() => { confirm(question) }} />)}
+      {questions.map(question => <Action key={question.action} label={question.action} isDangerous={question.isDangerous ?? false} onClick={() => { confirm(question) }} />)}
     </div>
   )
+}
+
+// LaterDeletion offers to delete a message that a mute or a ban has left in the room. It looks for the deletion in the audit log,
+// because the node logs each read of a private room's messages.
+function LaterDeletion({ room, seq, isOnHold }: { room: string; seq: number; isOnHold: boolean }) {
+  const t = useTexts()
+  const { api } = useConsole()
+  const confirm = useConfirm()
+  const question = useModeration(room).deleteMessage(seq)
+  const isDeleted = usePoll<boolean>(async wasDeleted => {
+    if (wasDeleted) return true
+    const { acts } = await api.call('mod.audit', { room, limit: 200 })
+    return acts.some(({ act, target }) => act === 'delete' && target === seq)
+  }, []).data.value
+  if (isDeleted) return <Badge tone="good">{t.reports.outcomes.delete}</Badge>
+  return isDeleted === false && !isOnHold && <div class="actions"><Action label={question.action} isDangerous onClick={() => { confirm(question) }} /></div>
 }
