@@ -102,3 +102,22 @@ test('a resolved report offers Delete only until its message is deleted', async 
   assert.equal(await button(report, 'Delete').count(), 0)
   await look(page, 'console-resolved')
 })
+
+test('on a phone, buttons, tabs and fields are 44 px high, and the bar fits', async (t) => {
+  await call(node, 'fay', 'POST', '/rooms', { room: 'attic', kind: 'public' })
+  await post(node, 'fay', 'attic', 'hello')
+  for (const locale of ['en', 'ko']) {
+    const page = await browser.enter(t, node, '', { viewport: { width: 360, height: 740 }, hasTouch: true, isMobile: true, locale })
+    for (const [hash, ready] of [['#/rooms/attic', '.rows .button'], ['#/users/fay', '.head .button'], ['#/users', 'tbody']]) {
+      await go(page, hash)
+      await page.locator(ready).first().waitFor()
+      const controls = page.locator('.bar button, .button, .tabs a, input')
+      const misfits = () => controls.evaluateAll((all) => all.flatMap((each) => {
+        const { height, right } = each.getBoundingClientRect()
+        return height < 44 || right > 360 ? [each.outerHTML] : []
+      }))
+      await shows(misfits, [])
+    }
+    await look(page, `console-phone-${locale}`)
+  }
+})
