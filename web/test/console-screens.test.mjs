@@ -121,3 +121,12 @@ test('on a phone, buttons, tabs and fields are 44 px high, and the bar fits', as
     await look(page, `console-phone-${locale}`)
   }
 })
+
+test('Invite accepts each character that its hint names', async (t) => {
+  const page = await browser.enter(t, node, '#/users?invite=1')
+  const [, characters] = /characters (.+)$/.exec(await page.locator('dialog .hint').textContent())
+  assert.ok(characters.includes('@'))
+  await page.getByLabel('User name').fill(`a${characters.replaceAll(' ', 'a')}a`)
+  await button(page, 'Create link').click()
+  await page.getByText('Send this link privately.').waitFor()
+})

@@ -69,7 +69,7 @@ export const en = {
     no_quorum: 'The cluster has no leader, so nothing can be changed now. Status shows which nodes are down.',
     outcome_unknown: 'The node did not confirm this. Check whether it took effect before you repeat it.',
     rate_limited: 'Too many attempts. Wait a moment and try again.',
-    badUserName: 'A user name can have up to 60 letters (a–z), numbers, periods, underscores and hyphens.',
+    badUserName: 'A user name can have up to 60 letters (a–z), numbers and the characters . _ - @ : | =',
     nameInUse: 'This name is taken, or looks like one that is taken. Choose another one.',
   },
   refusedWith: (detail: string) => detail,
