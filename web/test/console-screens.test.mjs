@@ -130,3 +130,28 @@ test('Invite accepts each character that its hint names', async (t) => {
   await button(page, 'Create link').click()
   await page.getByText('Send this link privately.').waitFor()
 })
+
+test('on three nodes, a console shows and moderates what happens on the others, also after one has died', async (t) => {
+  const nodes = await startCluster(3)
+  t.after(() => Promise.all(nodes.map((each) => each.stop())))
+  const { leader } = await call(nodes[0], 'admin', 'GET', '/cluster')
+  const first = nodes[Number(leader.slice(1)) - 1]
+  const [second, third] = nodes.filter((each) => each !== first)
+  await call(first, 'ann', 'POST', '/rooms', { room: 'hall', kind: 'public' })
+  const { seq } = await post(first, 'troll', 'hall', 'An insult')
+  await call(first, 'ann', 'POST', `/rooms/hall/messages/${seq}/report`, { reason: 'abuse' })
+
+  const page = await browser.enter(t, second, '#/reports')
+  await act(page, 'Mute', page.locator('article', { hasText: 'An insult' }))
+  await until(async () => (await post(third, 'troll', 'hall', 'Another')).code === 'muted')
+  await go(page, '#/users/troll')
+  await page.getByRole('region', { name: 'Events' }).getByText('The user is muted in this room.').first().waitFor()
+
+  await first.kill()
+  await go(page, '#/status')
+  await page.getByText('1 of 3 nodes down').waitFor()
+  await until(async () => !['', leader].includes((await call(second, 'admin', 'GET', '/cluster')).leader))
+  await go(page, '#/rooms/hall?tab=muted')
+  await act(page, 'Unmute')
+  await until(async () => (await post(third, 'troll', 'hall', 'Sorry')).seq > seq)
+})
