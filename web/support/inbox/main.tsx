@@ -1,4 +1,5 @@
 // The inbox of a desk's operators.
+import './texts' // first, because the tables of both languages compress better side by side
 import { effect } from '@preact/signals'
 import { render } from 'preact'
 import { followPasswordLink } from '../../ui/password/link'
