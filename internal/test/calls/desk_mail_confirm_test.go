@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 func (c *deskTalk) expectAddress(want object) {
@@ -80,6 +82,33 @@ func TestRefusedCodeIsSentAgainOnRequest(t *testing.T) {
 			again := c.send(c.visitor, "contact", address)
 			box.after(time.Second, mails)
 			c.expectAddress(object{"status": "sent", "seq": again.Seq})
+		}
+	})
+}
+
+func TestVisitorReturnsTheNextDay(t *testing.T) {
+	withMail(t, func(t *testing.T, s *deskShop, box *postbox) {
+		c := s.waitingTalk()
+		c.leaveAddress(box, "kim@example.com")
+		c.claim("ann")
+		c.say("ann")
+		box.after(mailAfter+time.Second, 1)
+		c.change("ann", object{"status": "closed"})
+		c.await(nil, object{"status": "closed"})
+
+		s.node.Stop()
+		sim.Sleep(t, 25*time.Hour)
+		s.node.Restart()
+		s.tokens = map[string]string{c.visitor: c.token(c.visitor)} // The agents log in again.
+		box.after(mailAfter, 0)
+
+		// The token, the conversation and the confirmed address are those of yesterday.
+		c.say(c.visitor)
+		c.await(object{"status": "waiting"}, object{"status": "waiting", "place": 1})
+		c.claim("bob")
+		c.say("bob")
+		if m := box.after(mailAfter+time.Second, 1)[0]; !strings.Contains(m.body, "from bob") || strings.Contains(m.body, "from ann") {
+			t.Errorf("the mail of the second day is %v", m)
 		}
 	})
 }
