@@ -29,9 +29,11 @@ function draw() {
 }
 
 function open(next = room) {
+  if (!/^([\w.:-]{1,128}|dm(~[\w.:@|=-]{1,60}){2})$/.test(next)) return (find('#hint').value = 'Not a valid room name.')
   if (next !== room) client.unsubscribe(filters())
   find('#title').textContent = room = next
   for (const known of [messages, typing]) known.clear()
+  find('#hint').value = ''
   client.subscribe(filters(), { qos: 1 }) // Subscribe first and load second, so that no message falls in between.
   if (me) call('room.join', { room })
   loadHistory()
@@ -57,15 +59,13 @@ function receive(topic = '', payload = '') {
 }
 
 function connect({ user = '', password = '' }) {
-  me = user
-  const login = user ? { username: user, password } : {}
+  const login = (me = user) !== '' ? { username: user, password } : {}
   const session = { clientId: crypto.randomUUID(), clean: !me, properties: { sessionExpiryInterval: me ? 3600 : 0 } }
   const retries = { reconnectOnConnackError: true, resubscribe: false, queueQoSZero: false }
   client = mqtt.connect('ws://127.0.0.1:8080/mqtt', { protocolVersion: 5, ...login, ...session, ...retries })
   client.on('connect', ({ sessionPresent }) => {
     find('#status').textContent = me || 'Guest'
     find('#login').hidden = true
-    find('main').hidden = false
     if (sessionPresent) return loadHistory() // The session has kept the subscriptions, and delivers what was missed.
     client.subscribe(['chat/me/reply', 'chat/me/error', ...(me ? ['chat/me/changes', 'chat/users/+/presence'] : [])])
     open()
@@ -85,7 +85,6 @@ function connect({ user = '', password = '' }) {
 /** @type {(selector: string, use: (fields: any) => void) => void} */
 const onSubmit = (selector, use) =>
   find(selector).addEventListener('submit', (/** @type {any} */ event) => {
-    event.preventDefault()
     use(Object.fromEntries(new FormData(event.target)))
     event.target.reset()
   })

@@ -31,6 +31,13 @@ async function serve(t, url) {
   return origin
 }
 
+async function submit(page, label, text) {
+  await page.getByLabel(label, { exact: true }).fill(text)
+  await page.keyboard.press('Enter')
+}
+
+const lines = (page) => () => page.locator('#messages p').allTextContents()
+
 test('the messenger of the manual works through an offline period and a restart of its node', async (t) => {
   const set = ['auth.guest=read', 'listeners.web.origins=localhost']
   const node = await startProduction({ users: { ann: 'x', bob: 'x', cat: 'x' }, hasLobby: true, set })
@@ -49,11 +56,6 @@ test('the messenger of the manual works through an offline period and a restart 
     await page.locator('#present').getByText('here').waitFor()
     return page
   }
-  async function submit(page, label, text) {
-    await page.getByLabel(label, { exact: true }).fill(text)
-    await page.keyboard.press('Enter')
-  }
-  const lines = (page) => () => page.locator('#messages p').allTextContents()
   const list = (page) => async () => (await page.locator('#rooms button').allTextContents()).sort()
 
   const [ann, bob] = [await enter(direct, 'ann'), await enter(far, 'bob')]
@@ -95,6 +97,43 @@ test('the messenger of the manual works through an offline period and a restart 
   for (const page of [bob, guest]) await page.getByText('ann: welcome back').waitFor()
   await shows(list(bob), ['lobby', '● ann'])
   assert.deepEqual(faults, [])
+})
+
+// enterSlowly returns Ann's page behind a proxy, with the CPU slowed six times. The lobby has a message.
+async function enterSlowly(t) {
+  const node = await startProduction({ users: { ann: 'x', bob: 'x' }, hasLobby: true, set: ['listeners.web.origins=localhost'] })
+  t.after(() => node.stop())
+  await fillRoom(node, 'bob', 'lobby', ['hello'])
+  const link = await startProxy(t, node)
+  const [origin, browser] = await Promise.all([serve(t, link.url), launch()])
+  t.after(() => browser.close())
+  const page = await browser.newPage()
+  await (await page.context().newCDPSession(page)).send('Emulation.setCPUThrottlingRate', { rate: 6 })
+  await page.goto(origin)
+  await page.getByLabel('Password').fill('x')
+  await submit(page, 'User', 'ann')
+  await shows(lines(page), ['bob: hello'])
+  return { page, link }
+}
+
+test('the messenger refuses an invalid room name, and its other rooms still work', async (t) => {
+  const { page } = await enterSlowly(t)
+  const hint = page.getByRole('status').getByText('Not a valid room name.')
+  const said = ['bob: hello']
+  for (const name of ['#general', 'Team Chat', 'a/b', '+', '@', '@b ob', 'x'.repeat(129)]) {
+    await submit(page, 'Room or @user', name)
+    await hint.waitFor()
+    assert.equal(await page.getByRole('heading').textContent(), 'lobby')
+    await submit(page, 'Message', name)
+    said.push(`ann: ${name}`)
+    await shows(lines(page), said)
+    await page.getByRole('button', { name: 'lobby' }).click()
+    await hint.waitFor({ state: 'hidden' })
+  }
+  await submit(page, 'Room or @user', '@auth0|64f1c2')
+  await page.getByRole('heading', { name: 'dm~ann~auth0|64f1c2' }).waitFor()
+  await submit(page, 'Room or @user', '#general')
+  await checkAccess(page)
 })
 
 test('without a room, the messenger shows why a message was refused', async (t) => {
