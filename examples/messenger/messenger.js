@@ -33,7 +33,8 @@ function open(next = room) {
   if (next !== room) client.unsubscribe(filters())
   find('#title').textContent = room = next
   for (const known of [messages, typing]) known.clear()
-  find('#hint').value = ''
+  find('#hint').value = find('#present').textContent = ''
+  draw()
   client.subscribe(filters(), { qos: 1 }) // Subscribe first and load second, so that no message falls in between.
   if (me) call('room.join', { room })
   loadHistory()
