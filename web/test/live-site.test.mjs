@@ -138,6 +138,22 @@ test('layout and overlay are accessible at both widths, in both schemes and both
   }
 })
 
+test('a long text is whole in the overlay, and ends with an ellipsis where its row is too low', async () => {
+  const room = await site.openRoom()
+  await post('fan', room, 'The red marble takes the lead again. '.repeat(8).slice(0, 280))
+  await post('omar', room, 'الكرة الحمراء تتقدم من جديد في السباق. '.repeat(8).slice(0, 280))
+  const measure = (rows) => rows.map((row) => {
+    const { webkitLineClamp, maxHeight } = window.getComputedStyle(row)
+    if (row.scrollHeight <= row.clientHeight + 1) return 'whole'
+    return maxHeight === 'none' && row.offsetHeight === 20 * webkitLineClamp + 6 ? 'marked' : 'cut'
+  })
+  for (const [kind, attributes, wanted] of [['layout', '', 'marked'], ['overlay', 'overlay', 'whole']]) {
+    const page = await site.watch(room, { attributes, viewport: { width: 340, height: 720 } })
+    await shows(() => page.locator('article').evaluateAll(measure), [wanted, wanted])
+    await screenshot(page, `live-long-${kind}`)
+  }
+})
+
 test('an overlay shows the newest row at the bottom of a low and of a high source', async () => {
   const room = await site.openRoom()
   await post('fan', room, 'newest')
