@@ -165,6 +165,15 @@ test('an overlay shows the newest row at the bottom of a low and of a high sourc
   }
 })
 
+test('an overlay shortens a name only if the source is too narrow for it', async () => {
+  const room = await site.openRoom()
+  await post('fan', room, 'gg', { name: 'MarbleFan' })
+  await post('bob', room, 'hi', { name: 'W'.repeat(40) })
+  const page = await site.watch(room, { attributes: 'overlay' })
+  await shows(() => page.locator('.name > bdi').evaluateAll((names) => names.map((name) => name.scrollWidth > name.clientWidth)), [false, true])
+  await screenshot(page, 'live-names-overlay')
+})
+
 test('a moderator sees that a report is open, and lifts a ban and a mute', async () => {
   const room = await site.openRoom()
   const { seq } = await post('eve', room, 'spam')
