@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { Buffer } from 'node:buffer'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -33,7 +33,7 @@ before(async () => {
   const manual = await readFile(new URL('../../../docs/build/cdn.md', import.meta.url), 'utf8')
   const config = /```nginx\n([^`]+)/.exec(manual)[1]
     .replace(/10\.0\.0\.(\d):8080/g, (_, i) => new URL(site.nodes[i - 1].url).host)
-    .replace('443 ssl http2', address).replace(/ssl_certificate.*/g, '').replace('/var/cache/nginx-madang', join(dir, 'cache'))
+    .replace('443 ssl http2', address).replace(/ssl_certificate.*/g, '').replaceAll('/var/cache/nginx-madang', join(dir, 'cache'))
     .replace('/var/log/nginx/madang.log', 'access.log')
   const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((kind) => `${kind}_temp_path ${kind};`).join(' ')
   await writeFile(join(dir, 'nginx.conf'), `daemon off; user root; pid nginx.pid; error_log stderr crit; events {} http { access_log access.log; ${temporary} ${config} }`)
@@ -189,3 +189,22 @@ test('the story also holds when the leader of three nodes is killed', () => stor
   }
   assert.fail('no node leads')
 }))
+
+test('a new visitor gets the chat after a quiet time in which the nodes went down', async () => {
+  const room = await site.openRoom()
+  await act('eve', room, 'messages', { data: 'hello' })
+  await stopNginx()
+  const path = join(dir, 'nginx.conf')
+  await writeFile(path, (await readFile(path, 'utf8')).replace(/(inactive=|valid 200 )1m/g, '$11s')) // A minute passes in a second.
+  await Promise.all(['cache', 'cache-lib'].map((name) => rm(join(dir, name), { recursive: true, force: true })))
+  await startNginx()
+  await bubble(await site.watch(room, { cdn }), 'hello').waitFor()
+  await site.closePages()
+  await Promise.all(site.nodes.map((node) => node.kill()))
+  await until(async () => (await readdir(join(dir, 'cache'))).length === 0)
+
+  const page = await site.watch(room, { cdn })
+  await page.getByText('Connecting…').waitFor()
+  await Promise.all(site.nodes.map((node) => node.run()))
+  await bubble(page, 'hello').waitFor()
+})
