@@ -243,6 +243,39 @@ test('a banned viewer reads the reason and the end at once, keeps no message, an
   assert.equal(await page.getByText('You can send again').count(), 0)
 })
 
+test('a ban stays through a replay and after it, and its viewer sees no outdated slow mode', async (t) => {
+  const id = await site.openRoom({ slow_mode: 5 })
+  const { moderation } = roomOf(t, id, 'mod')
+  await roomOf(t, id, 'fan').post('stays')
+  const views = [await site.watch(id, { user: 'eve' }), await site.watch(id, { user: 'eve', cdn: site.node.url })]
+  const stateOf = (view) => () => view.locator('.live-state').textContent()
+  const reason = (view, title) => view.getByRole('region', { name: title }).getByText('You’re banned: No ads')
+  for (const view of views) await view.getByText('Slow mode: 5').waitFor()
+  await moderation.ban('eve', { reason: 'No ads' })
+  await site.service.call('room.put', { room: id, slow_mode: 30 })
+  for (const view of views) {
+    await setProperty(view, 'at', Date.now())
+    await reason(view, 'Chat replay').waitFor()
+    await checkAccess(view)
+    await setProperty(view, 'at', undefined)
+    assert.equal(await field(view).count(), 0)
+    await reason(view, 'Live chat').waitFor()
+    await shows(stateOf(view), '')
+  }
+  await moderation.unban('eve')
+  for (const view of views) {
+    await field(view).waitFor()
+    await view.getByText('Slow mode: 30').waitFor()
+  }
+
+  const [, polling] = views
+  await moderation.mute('eve', { reason: 'Calm down' })
+  await setProperty(polling, 'at', Date.now())
+  await polling.getByRole('region', { name: 'Chat replay' }).getByText('stays').waitFor()
+  await setProperty(polling, 'at', undefined)
+  await polling.getByText('You’re muted: Calm down').waitFor()
+})
+
 test('a reload keeps the countdown of slow mode, and a logout leaves nothing of it', async () => {
   const page = await site.watch(await site.openRoom({ slow_mode: 120 }), { user: 'ann' })
   await say(page, 'first')

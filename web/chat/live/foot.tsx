@@ -87,7 +87,8 @@ export function Foot({ scene, draft, isReplay, onLogin, onSend }: Props) {
   const isClosed = rights?.isFrozen ?? isFrozen
   const muted = rights?.isMuted && (room.muteReason ? own.mutedFor(room.muteReason) : own.muted)
   const banned = ban && (ban.reason ? own.bannedFor(ban.reason) : t.problem.banned)
-  const obstacle = [banned, isClosed && own.closed, muted].find(Boolean)
+  const obstacle = isReplay ? banned : [banned, isClosed && own.closed, muted].find(Boolean)
+  const showsRules = !isReplay && !ban // A banned viewer receives no changes of the room's settings.
   const rules = [
     minLevel > 0 && own.minLevelOn(String(minLevel)),
     noRepeats && own.noRepeatsOn,
@@ -98,23 +99,31 @@ export function Foot({ scene, draft, isReplay, onLogin, onSend }: Props) {
     excess > 0 && <span role="status">{t.tooLong(excess)}</span>,
     isSuspended && t.problem.suspended,
     isOffline && own.connecting,
-    !isReplay && wait && own.wait(wait),
+    (!isReplay || ban) && wait && own.wait(wait),
     isSkipping && own.skipping,
-    !isReplay && isFrozen && !isClosed && own.closed,
-    !isReplay && rules.filter(Boolean).join(' · '),
+    showsRules && isFrozen && !isClosed && own.closed,
+    showsRules && rules.filter(Boolean).join(' · '),
   ]
   const note = <p class="hint live-state">{notes.find(Boolean)}</p>
-  if (isReplay) return <div class="live-foot">{note}</div>
+  const reason = obstacle && (
+    <p role="status" title={obstacle}>
+      {obstacle}
+    </p>
+  )
+  if (isReplay) {
+    return (
+      <div class="live-foot">
+        {reason && <div class="live-entry">{reason}</div>}
+        {note}
+      </div>
+    )
+  }
 
   return (
     <div class="live-foot">
       {banned && <Unsent draft={draft} />}
       <div class="live-entry">
-        {obstacle && (
-          <p role="status" title={obstacle}>
-            {obstacle}
-          </p>
-        )}
+        {reason}
         {!obstacle && asksForLogin && onLogin && (
           <button type="button" class="button button-main" onClick={onLogin}>
             {own.logIn}

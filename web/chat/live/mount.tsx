@@ -12,7 +12,7 @@ import { Palette } from '../palette'
 import { shadowOf, watchUse } from '../shadow'
 import { Draft } from './draft'
 import { hasRow } from './row'
-import { isGuest, type Scene } from './scene'
+import { isGuest, isUser, type Scene } from './scene'
 import { LiveScreen } from './screen'
 import styles from './styles.css?inline'
 
@@ -57,13 +57,16 @@ class MountedLive {
   }
 
   #open(options: LiveOptions): void {
-    const kept = this.#isGuests && this.#scene?.room.id === options.room ? this.#scene : undefined
+    const last = this.#scene?.room.id === options.room ? this.#scene : undefined
+    const kept = this.#isGuests ? last : undefined
     this.#close()
     if (!kept) this.#generation++
     this.#scene = kept
     const scene = sceneOf(options, kept)
     if (!scene) return
-    const { chat, feed } = scene
+    const { chat, feed, cdnRoom } = scene
+    // After a replay, the new room of the CDN would learn of a ban or mute only from the next refusal.
+    if (last?.connected && !last.cdnRoom && isUser(last.chat)) cdnRoom?.recheck?.(last.chat.me.id, last.feed.ban)
     feed.showsAnnouncements = true
     feed.shows = message => hasRow(message, this.#ui.extensions.peek())
     this.#scene = scene

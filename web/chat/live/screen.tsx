@@ -62,7 +62,8 @@ function Viewers({ scene }: { scene: Scene }) {
   const room = scene.cdnRoom ?? scene.room
   const own = useLiveTexts()
   const count = useValue(room, () => room.viewers).toLocaleString(useTexts().locale)
-  if (room.viewers === 0) return null
+  const isOutdated = useValue(scene.feed, () => !!scene.feed.ban) // A banned viewer receives no new count.
+  if (room.viewers === 0 || isOutdated) return null
   const label = own.viewers(count, room.viewers)
   return (
     <span class="viewers" role="img" aria-label={label} title={label}>

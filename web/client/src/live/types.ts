@@ -72,6 +72,11 @@ export interface CdnRoom
   readonly editWindow?: number
   /** setLogin changes the user, and keeps the rows. */
   setLogin(login: Options['login'] | undefined): void
+  /**
+   * recheck asks the node for a user's ban and mute, if that user is the viewer. Call it when the viewer returns from a
+   * connection. The given ban applies until the node has responded.
+   */
+  recheck?(user: string, ban?: Ban): void
   report(seq: number, reason: ReportReason, text?: string): Promise<void>
   /** delete deletes one of the viewer's own messages. */
   delete(message: Message): Promise<void>

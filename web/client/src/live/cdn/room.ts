@@ -50,6 +50,7 @@ export class PolledRoom extends Emitter<CdnEvents> implements CdnRoom {
   #cheeredUntil: number | undefined // time of the newest cheers that were emitted
   #user = '' // The fields about the viewer's rights belong to this user.
   #checkedExtras: string | undefined
+  #mustCheck = false // The user may have been banned or muted before this room was opened.
   #unconfirmed: { text: string; cid: string; until: number } | undefined // Sending it again must not store it twice.
   #failures = 0
   #logged = ''
@@ -123,6 +124,16 @@ export class PolledRoom extends Emitter<CdnEvents> implements CdnRoom {
     this.changed()
   }
 
+  recheck(user: string, ban?: Ban): void {
+    if (this.#user && this.#user !== user) return
+    this.#user = user
+    this.ban ??= ban
+    this.#mustCheck = true
+    this.#nextCheck = 0
+    this.#checkIfDue()
+    this.changed()
+  }
+
   cheer(name: string): boolean {
     if (Date.now() < this.#nextCheer || this.status !== 'online') return false
     this.#nextCheer = Date.now() + cheerEvery
@@ -185,6 +196,7 @@ export class PolledRoom extends Emitter<CdnEvents> implements CdnRoom {
     this.#nextCheck = Date.now() + recheckEvery * (0.5 + Math.random())
     const info = await this.#login.request<RoomInfo>(this.#path).catch(asError)
     if (me !== this.me) return
+    this.#mustCheck &&= info instanceof Error && (isTemporary(info) || info.code === 'offline')
     if (info instanceof Error) {
       this.ban = banOf(info, this.now()) ?? this.ban
       if (!this.banned) this.#checkedExtras = undefined
@@ -201,7 +213,8 @@ export class PolledRoom extends Emitter<CdnEvents> implements CdnRoom {
   #checkIfDue(): void {
     const { extras } = this.feed
     const isNewStaff = extras?.extras !== this.#checkedExtras && !!extras?.staff?.includes(staffHash(this.me.id))
-    if (!(isNewStaff || this.muted || this.banned) || Date.now() < this.#nextCheck) return
+    const isWanted = isNewStaff || this.muted || this.banned || this.#mustCheck
+    if (!isWanted || !this.me.id || Date.now() < this.#nextCheck) return
     this.#checkedExtras = extras?.extras
     void this.#checkRights()
   }
@@ -210,7 +223,7 @@ export class PolledRoom extends Emitter<CdnEvents> implements CdnRoom {
     if (this.me.id !== this.#user) {
       if (this.#user && !this.#user.startsWith('guest~')) this.userChanges++
       this.#user = this.me.id
-      this.isStaff = this.muted = false
+      this.isStaff = this.muted = this.#mustCheck = false
       this.ban = this.mutedUntil = this.muteReason = this.#unconfirmed = this.#checkedExtras = undefined
     }
     this.verifying = false
