@@ -90,6 +90,35 @@ test('a viewer with a refused token reads as a guest', async (t) => {
   await button(page, 'Log in to chat').waitFor()
 })
 
+for (const way of ['connected', 'behind a CDN']) {
+  test(`while the token endpoint fails, a viewer who is ${way} reads as a guest with a note`, async (t) => {
+    const id = await site.openRoom()
+    const fan = roomOf(t, id, 'fan')
+    await fan.post('before')
+    let response = { status: 500 }
+    const prepare = (page) => page.route('**/chat-token', (route) => route.fulfill(response))
+    const page = await site.watch(id, { prepare, cdn: way === 'connected' ? undefined : site.node.url, viewport: { width: 360, height: 720 } })
+    await page.locator('madang-chat').evaluate((element) => {
+      element.login = async () => {
+        const answer = await fetch('/chat-token')
+        if (!answer.ok) throw new Error(`The site responded with ${answer.status}.`)
+        return answer.json()
+      }
+    })
+    const note = page.getByRole('status').getByText('Couldn’t log you in, so you’re reading as a guest.')
+    await note.waitFor()
+    await fan.post('meanwhile')
+    await shows(() => textsOf(page), ['before', 'meanwhile'])
+    assert.equal(await button(page, 'Log in to chat').count(), 0)
+    await checkAccess(page)
+
+    response = { json: { user: 'ann', token: site.tokenOf('ann'), expires_at: Date.now() + 3e6 } }
+    await say(page, 'back')
+    await shows(() => textsOf(page), ['before', 'meanwhile', 'back'])
+    assert.equal(await note.count(), 0)
+  })
+}
+
 test('at 50 messages a second, a moderator bans the intended writer in 20 of 20 tries', async (t) => {
   const id = await site.openRoom()
   const [page, guest] = [await site.watch(id, { user: 'mod' }), await site.watch(id)]

@@ -73,6 +73,7 @@ export function Foot({ scene, draft, isReplay, onLogin, onSend }: Props) {
   const isOffline = useValue(chat, () => !!connected?.chat.behind || ['connecting', 'offline'].includes(chat.status))
   const isSuspended = useValue(chat, () => connected?.chat.suspended)
   const asksForLogin = useValue(chat, () => isGuest(chat))
+  const hasLoginFailed = useValue(cdnRoom ?? null, () => cdnRoom?.loginFailed) || scene.isStandIn
   const isSkipping = useValue(feed, () => feed.isSkipping)
   const feedBan = useValue(feed, () => feed.ban)
   const ban = useValue(cdnRoom ?? null, () => cdnRoom?.ban) ?? feedBan
@@ -87,7 +88,8 @@ export function Foot({ scene, draft, isReplay, onLogin, onSend }: Props) {
   const isClosed = rights?.isFrozen ?? isFrozen
   const muted = rights?.isMuted && (room.muteReason ? own.mutedFor(room.muteReason) : own.muted)
   const banned = ban && (ban.reason ? own.bannedFor(ban.reason) : t.problem.banned)
-  const obstacle = isReplay ? banned : [banned, isClosed && own.closed, muted].find(Boolean)
+  const obstacles = [banned, isClosed && own.closed, muted, hasLoginFailed && own.loginFailed]
+  const obstacle = isReplay ? banned : obstacles.find(Boolean)
   const showsRules = !isReplay && !ban // A banned viewer receives no changes of the room's settings.
   const rules = [
     minLevel > 0 && own.minLevelOn(String(minLevel)),

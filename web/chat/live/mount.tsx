@@ -1,4 +1,5 @@
 // The live layout in a shadow tree, on a chat that the element or the React app owns.
+import type { Chat } from '@madang/chat'
 import type { LiveOptions, MountLive } from '@madang/chat/element'
 import { openLive } from '@madang/chat/live'
 import { render } from 'preact'
@@ -14,6 +15,7 @@ import { Draft } from './draft'
 import { hasRow } from './row'
 import { isGuest, isUser, type Scene } from './scene'
 import { LiveScreen } from './screen'
+import { StandIn } from './stand-in'
 import styles from './styles.css?inline'
 
 const extensionNames = ['texts', 'host', 'renderers', 'actions', 'emotes', 'viewerTypes'] as const
@@ -22,6 +24,9 @@ class MountedLive {
   readonly #root: ShadowRoot
   readonly #listeners = new AbortController()
   readonly #ui: Ui
+  readonly #standIn = new StandIn(() => {
+    if (this.#options) this.#show(this.#options, true)
+  })
   #options: LiveOptions | undefined
   #scene: Scene | undefined
   #draft = new Draft('', '')
@@ -38,20 +43,27 @@ class MountedLive {
   }
 
   update(options: LiveOptions): void {
-    const { chat, cdnRoom, room, at, lang, texts, host, renderers, actions, emotes, viewerTypes } = options
+    const { chat, cdnRoom, room, lang, texts, host, renderers, actions, emotes, viewerTypes } = options
     const last = this.#options
     this.#options = options
     if (lang !== last?.lang) this.#ui.language.value = lang || preferredLanguage()
     if (extensionNames.some(name => options[name] !== last?.[name])) {
       this.#ui.extensions.value = { texts, host, renderers, actions, emotes, viewerTypes }
     }
-    if (chat !== last?.chat || room !== last.room || cdnRoom !== last.cdnRoom) this.#open(options)
+    this.#standIn.follow(chat)
+    this.#show(options, chat !== last?.chat || room !== last.room || cdnRoom !== last.cdnRoom)
+  }
+
+  #show(options: LiveOptions, isNewScene: boolean): void {
+    const { at } = options
+    if (isNewScene) this.#open(options)
     this.#scene?.feed.seek(Number.isFinite(at) ? Math.max(0, Math.floor(at ?? 0)) : undefined)
     this.#render()
   }
 
   unmount(): void {
     this.#close()
+    this.#standIn.follow(null)
     this.#clear()
     this.#listeners.abort()
   }
@@ -62,7 +74,7 @@ class MountedLive {
     this.#close()
     if (!kept) this.#generation++
     this.#scene = kept
-    const scene = sceneOf(options, kept)
+    const scene = sceneOf(options, this.#standIn.guest, kept)
     if (!scene) return
     const { chat, feed, cdnRoom } = scene
     // After a replay, the new room of the CDN would learn of a ban or mute only from the next refusal.
@@ -86,9 +98,9 @@ class MountedLive {
   }
 
   // followWriter begins a new draft for another room or user, and reports that. A new connection has no user at first.
-  #followWriter({ chat, room }: Scene): boolean {
+  #followWriter({ chat, room, isStandIn }: Scene): boolean {
     const last = this.#draft
-    const user = chat.me.id || last.user
+    const user = (!isStandIn && chat.me.id) || last.user
     if (user === last.user && room.id === last.room) return false
     if (user !== last.user) last.forget()
     this.#draft = new Draft(room.id, user)
@@ -136,10 +148,13 @@ class MountedLive {
   }
 }
 
-function sceneOf({ chat, cdnRoom, room: id }: LiveOptions, last: Scene | undefined): Scene | undefined {
-  if (!chat) return cdnRoom && { chat: cdnRoom, room: cdnRoom, feed: cdnRoom.feed, connected: undefined, cdnRoom }
-  const room = chat.room(id)
-  return { chat, room, feed: openLive(room, last?.feed), connected: { chat, room }, cdnRoom }
+function sceneOf(options: LiveOptions, guest: Chat | undefined, last: Scene | undefined): Scene | undefined {
+  const { cdnRoom } = options
+  const chat = guest ?? options.chat
+  const common = { cdnRoom, isStandIn: !!guest }
+  if (!chat) return cdnRoom && { ...common, chat: cdnRoom, room: cdnRoom, feed: cdnRoom.feed, connected: undefined }
+  const room = chat.room(options.room)
+  return { ...common, chat, room, feed: openLive(room, last?.feed), connected: { chat, room } }
 }
 
 export const mountLive: MountLive = host => new MountedLive(host)

@@ -25,6 +25,8 @@ export interface Scene {
   connected: Connected | undefined
   // Connected staff have it too, because only it counts the viewers behind the CDN.
   cdnRoom: CdnRoom | undefined
+  // The chat is a guest's, because the viewer's own cannot log in yet.
+  isStandIn: boolean
 }
 
 export const isGuest = ({ me, status }: ViewerChat): boolean => isGuestId(me.id) || status === 'logged-out'

@@ -13,6 +13,7 @@ const en = {
   viewers: (...[shown]: Count) => `Watching: ${shown}`,
   empty: 'No messages yet.',
   logIn: 'Log in to chat',
+  loginFailed: 'Couldn’t log you in, so you’re reading as a guest. Trying again…',
   connecting: 'Connecting…',
   skipping: 'Skipping messages to keep up',
   closed: 'The chat is closed.',

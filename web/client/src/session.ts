@@ -155,6 +155,10 @@ export abstract class Session extends Emitter<ChatEvents> implements Hub {
     return this.connection.backoff.isBusy && this.status === 'offline' && !this.paused
   }
 
+  get loginFailed(): boolean {
+    return this.status === 'offline' && !!this.options.login && this.connection.login === undefined && !this.paused
+  }
+
   get suspended(): boolean {
     return this.#wasSuspended && this.status === 'offline'
   }

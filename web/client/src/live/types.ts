@@ -57,7 +57,7 @@ export interface CdnEvents {
 export interface CdnRoom
   extends
     Events<CdnEvents>,
-    Pick<Chat, 'me' | 'status' | 'now' | 'userChanges' | 'verifying'>,
+    Pick<Chat, 'me' | 'status' | 'now' | 'userChanges' | 'verifying' | 'loginFailed'>,
     Pick<Room, 'id' | 'viewers' | 'pinned' | 'frozen' | 'slowMode' | 'minLevel' | 'noRepeats' | 'maxLength'>,
     Pick<Room, 'muted' | 'mutedUntil' | 'muteReason' | 'cheer'> {
   /** Its seek has no effect, and its post never retries. */

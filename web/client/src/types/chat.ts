@@ -28,6 +28,8 @@ export interface Chat extends Events<{ change: void; notice: Notice; problem: Pr
   readonly busy: boolean
   /** True while the chat is offline because the operator has suspended its namespace. It keeps retrying, and loses nothing. */
   readonly suspended: boolean
+  /** True while the token callback has failed and has not yet returned any login. The chat keeps retrying. */
+  readonly loginFailed?: boolean
   /** The address of the node that has answered last. Use it for requests of your own, and for the paths of avatars. */
   readonly url: string
   readonly me: User

@@ -27,7 +27,12 @@ export class CdnLogin {
   constructor(
     readonly cdn: string,
     readonly changed: () => void,
+    readonly failed: () => void,
   ) {}
+
+  get hasFailed(): boolean {
+    return this.#failures > 0 && this.me === nobody
+  }
 
   /** use asks a token callback for the user. Without one, the viewer is a guest. */
   use(source: Options['login']): void {
@@ -77,6 +82,7 @@ export class CdnLogin {
       if (asks !== this.#asks) return
       console.warn(asError(error).title)
       this.#retry.set(Math.min(longestPause, 2000 * 2 ** this.#failures++) * (0.5 + Math.random()))
+      this.failed()
     }
   }
 

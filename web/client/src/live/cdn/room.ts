@@ -67,9 +67,15 @@ export class PolledRoom extends Emitter<CdnEvents> implements CdnRoom {
     this.#url = `${address}/api/v1${this.#path}`
     this.#updates = new RecentReader(`${this.#url}/recent`)
     this.#firstPages = new RecentReader(`${this.#url}/recent/first`)
-    this.#login = new CdnLogin(address, () => {
-      this.#loggedIn()
-    })
+    this.#login = new CdnLogin(
+      address,
+      () => {
+        this.#loggedIn()
+      },
+      () => {
+        this.changed()
+      },
+    )
     this.feed = new CdnFeed(this)
     this.#login.use(login)
     browser.document?.addEventListener('visibilitychange', this.#wake)
@@ -79,6 +85,10 @@ export class PolledRoom extends Emitter<CdnEvents> implements CdnRoom {
 
   get me(): User {
     return this.#login.me
+  }
+
+  get loginFailed(): boolean {
+    return this.#login.hasFailed
   }
 
   get banned(): boolean {
