@@ -1,1 +1,0 @@
-import{Pt as e,X as t}from"./chat-DsEjjq_1.js";function n(n){let r=new CSSStyleSheet;return r.replaceSync(n),function(){let{frame:n}=t();e(()=>{let e=n.current?.getRootNode();e&&!e.adoptedStyleSheets.includes(r)&&(e.adoptedStyleSheets=[...e.adoptedStyleSheets,r])},[])}}export{n as t};

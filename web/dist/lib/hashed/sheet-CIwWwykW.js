@@ -1,0 +1,1 @@
+import{Xn as e,vn as t}from"../element.js";function n(n){let r=new CSSStyleSheet;return r.replaceSync(n),function(){let{frame:n}=t();e(()=>{let e=n.current?.getRootNode();e&&!e.adoptedStyleSheets.includes(r)&&(e.adoptedStyleSheets=[...e.adoptedStyleSheets,r])},[])}}export{n as t};

@@ -1,0 +1,1 @@
+import{Ut as e,Y as t}from"./chat-B3t00XGG.js";function n(n){let r=new CSSStyleSheet;return r.replaceSync(n),function(){let{frame:n}=t();e(()=>{let e=n.current?.getRootNode();e&&!e.adoptedStyleSheets.includes(r)&&(e.adoptedStyleSheets=[...e.adoptedStyleSheets,r])},[])}}export{n as t};
