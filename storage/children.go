@@ -39,7 +39,7 @@ func (d *draft) hasMembersOfParent() command.Result {
 	return refused("this room has the members, roles, mutes and bans of room %q; make the call there", d.settings.Parent)
 }
 
-// checkParent refuses a parent for a new room. It accepts "", which is none.
+// checkParent refuses a parent for a new room. An empty name means no parent.
 func (t *tx) checkParent(d *draft, kind command.RoomKind, name string) command.Result {
 	if name == "" {
 		return command.Result{}

@@ -88,7 +88,7 @@ func (t *tx) setMember(d *draft, user string, m command.Member) {
 	if joins := m.Role != ""; joins != (was.Role != "") {
 		t.beginMark(d, user, joins, m.Since)
 		if d.settings.joinChangesRows() {
-			t.stampRoom(d) // rows have the number of members
+			t.stampRoom(d) // rows contain the number of members
 		}
 	}
 	t.stampMember(t.mark(d, user))

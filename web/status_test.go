@@ -9,7 +9,8 @@ import (
 func TestStatusServesOnlyItsOwnFiles(t *testing.T) {
 	s := NewStatus()
 	for path, want := range map[string]bool{
-		"/": true, "/status.js": true, "/shared.js": true, "/en.js": true, "/ko.js": true, "/style.css": true, "/icon.svg": true,
+		"/": true, "/status.js": true, "/shared.js": true, "/en.js": true, "/ko.js": true,
+		"/style.css": true, "/icon.svg": true,
 		"/console.js": false, "/index.html": false, "/cluster": false, "/metrics": false, "/../chat/chat.js": false,
 	} {
 		r := httptest.NewRequest(http.MethodGet, path, http.NoBody)

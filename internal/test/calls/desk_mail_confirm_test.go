@@ -107,7 +107,8 @@ func TestVisitorReturnsTheNextDay(t *testing.T) {
 		c.await(object{"status": "waiting"}, object{"status": "waiting", "place": 1})
 		c.claim("bob")
 		c.say("bob")
-		if m := box.after(mailAfter+time.Second, 1)[0]; !strings.Contains(m.body, "from bob") || strings.Contains(m.body, "from ann") {
+		m := box.after(mailAfter+time.Second, 1)[0]
+		if !strings.Contains(m.body, "from bob") || strings.Contains(m.body, "from ann") {
 			t.Errorf("the mail of the second day is %v", m)
 		}
 	})

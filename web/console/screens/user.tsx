@@ -37,7 +37,7 @@ export async function hasLoggedIn(api: Api, user: string): Promise<boolean> {
   }
 }
 
-// isListed finds a user who has neither a profile nor a connection, such as one who only calls the HTTP API.
+// isListed finds a user who has neither a profile nor a connection, for example because they only call the HTTP API.
 async function isListed(api: Api, user: string): Promise<boolean> {
   const { users } = await api.call('user.search', { q: user.slice(0, 60), limit: 200 })
   return users.some(found => found.user === user)

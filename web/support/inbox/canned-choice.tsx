@@ -8,7 +8,7 @@ import type { Canned } from './desk'
 
 const mostShown = 8
 
-// useCannedChoice listens to the composer in box. pick inserts the selected answer, and returns false if there is none.
+// useCannedChoice listens to the composer in box. pick inserts the selected answer, and reports whether there was one.
 export function useCannedChoice(box: RefObject<HTMLElement | null>): { list: ComponentChildren; pick: () => boolean } {
   const desk = useDesk()
   const t = useTexts()

@@ -92,7 +92,7 @@ function Writer({ room, intent, onIntentEnd, onSent }: Props) {
   const hadAll = edited?.mentions.includes(wholeRoom.id)
   const allowsAll = hadAll ?? canMentionAll(room, rules) // an edit cannot add the mention
   const [completion, setCompletion] = useState({ count: 0, text: first })
-  const [caret, setCaret] = useState<{ start: number; end: number }>() // set until the completed field has the focus
+  const [caret, setCaret] = useState<{ start: number; end: number }>() // its place after a completion, until the field is focused
   const text = useRef(first)
   const input = useRef<TextInput>(null)
 
