@@ -64,10 +64,10 @@ func TestFilesOfInit(t *testing.T) {
 				t.Helper()
 				admin.Addr, guest.Addr = n.Web, n.Web
 				for _, room := range rooms {
-					for who, mayRead := range map[webtest.Caller]bool{admin: true, guest: isLive} {
+					for who, mayRead := range map[*webtest.Caller]bool{&admin: true, &guest: isLive} {
 						status, body := who.Send(t, "GET /rooms/"+room+"/messages", "")
 						if reads := status == http.StatusOK && strings.Contains(string(body), "before the"); reads != mayRead {
-							t.Errorf("%s, room %s, as admin %v: %d %s", when, room, who == admin, status, body)
+							t.Errorf("%s, room %s, as admin %v: %d %s", when, room, who == &admin, status, body)
 						}
 					}
 				}
