@@ -62,8 +62,9 @@ void storyTests() {
       for (final entry in entries) {
         world.socket.publish('chat/rooms/$id/msg/${entry.type}', entry);
       }
-      for (final event in story['events'].items.where((event) => event['topic'].text == 'chat/me/threads')) {
-        world.socket.publish('chat/me/threads', event['payload']);
+      final topics = {'chat/me/threads', 'chat/rooms/$id/tally'};
+      for (final event in story['events'].items.where((event) => topics.contains(event['topic'].text))) {
+        world.socket.publish(event['topic'].text, event['payload']);
       }
       await wait(1);
       // No entry announces that the deletion of a user has rewritten the history. Imported reactions have none.

@@ -100,6 +100,9 @@ async def test_live_entries_give_the_messages_of_the_history(network, room):
         await chat.room(room).open()
         for entry in entries:
             deliver(network, f"chat/rooms/{room}/msg/{entry['type']}", entry)
+        for event in STORY["events"]:
+            if event["topic"] == f"chat/rooms/{room}/tally":
+                deliver(network, event["topic"], event["payload"])
         assert comparable(message.entry for message in chat.room(room).messages) == comparable(history["chat"]["messages"])
 
 

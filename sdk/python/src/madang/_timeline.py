@@ -1,5 +1,7 @@
 """The newest messages of one room (rules 10 to 14 of docs/build/clients.md)."""
 
+from typing import Any
+
 from ._errors import MadangError
 from ._incoming import read_entries
 from ._link import Link
@@ -27,6 +29,17 @@ class Timeline:
             self._fold(entry)
         else:
             self.held.append(entry)
+
+    def annotate(self, seq: int, revision: int, annotations: dict[str, Any] | None) -> None:
+        """Replace the annotations of a message, unless they describe an older revision."""
+        self.needs_page = True  # sync returns no annotations
+        row = self.rows.get(seq)
+        if not row or row.get("deleted") or ("edited" in row and revision < row["edited"]["seq"]):
+            return
+        row = self.rows[seq] = row.copy()
+        row.pop("annotations", None)
+        if annotations:
+            row["annotations"] = annotations
 
     async def update(self, link: Link) -> None:
         """Load what is missing, and then apply the held entries."""

@@ -104,6 +104,8 @@ class Timelines:
                     timeline.needs_page = True  # sync would count these reactions again
                     if row := timeline.rows.get(int(seq)):
                         timeline.rows[int(seq)] = {**row, "reactions": {emoji: n for emoji, n in counts.items() if n}}
+                for seq, annotations in event.get("annotations", {}).items():
+                    timeline.annotate(int(seq), annotations["ver"], annotations.get("value"))
             case ["rooms", _, "meta"]:  # the deletion of a user changes messages without an entry
                 before, timeline.rewrites = timeline.rewrites, event.get("rewrites", 0)
                 if before not in (None, timeline.rewrites) and not timeline.is_reload_due:

@@ -43,8 +43,10 @@ final class StoryTests: XCTestCase, @unchecked Sendable {
             world.results["history"] = { $0["after"] == .null ? [:] : recorded["history"]["chat"] }
             let room = try await world.logIn(room: id)
             for entry in entries { world.socket.publish("chat/rooms/\(id)/msg/\(entry.type)", json(entry)) }
-            for event in story["events"].array! where event["topic"] == "chat/me/threads" {
-                world.socket.publish("chat/me/threads", event["payload"])
+            for topic in ["chat/me/threads", "chat/rooms/\(id)/tally"] {
+                for event in story["events"].array! where event["topic"].string == topic {
+                    world.socket.publish(topic, event["payload"])
+                }
             }
             await world.wait(1)
             // No entry announces that the deletion of a user has rewritten the history. Imported reactions have none.

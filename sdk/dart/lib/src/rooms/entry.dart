@@ -58,6 +58,12 @@ extension EntryRules on Entry {
     return copyWith(answers: () => next);
   }
 
+  /// Applies annotations as a tally announces them. Their `ver` is the revision that they describe.
+  Entry withAnnotations(Object? next) {
+    if (deleted == true || (field<int>(next, 'ver') ?? 0) < revision) return this;
+    return copyWith(annotations: () => field(next, 'value'));
+  }
+
   Entry withReactions(Map<String, int> counts) =>
       copyWith(reactions: () => {...counts}..removeWhere((_, count) => count <= 0));
 

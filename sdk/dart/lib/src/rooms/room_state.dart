@@ -175,6 +175,11 @@ final class RoomState {
         timeline.setReactions(totals);
       }
     }
+    if (tryRead(mapOf(read<Object?>), field(tally, 'annotations')) case final all?) {
+      for (final timeline in timelines) {
+        timeline.annotate(all);
+      }
+    }
   }
 
   Message _withStreamedText(Message message) {

@@ -119,6 +119,11 @@ base class Timeline {
     needsPage = true; // A sync would count these reactions again.
   }
 
+  void annotate(Map<String, Object?> all) {
+    all.forEach((seq, next) => list.change(int.tryParse(seq), (entry) => entry.withAnnotations(next)));
+    needsPage = true; // A sync returns no annotations.
+  }
+
   void markThread(int root, int read) {
     list.markThread(root, read);
     if (_loading.isLocked) list.uncounted.add(root); // A page that is on its way may lack the mark.

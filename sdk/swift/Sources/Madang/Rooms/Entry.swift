@@ -28,6 +28,10 @@ extension API.Entry {
         }
     }
 
+    mutating func annotate(_ next: Annotations) {
+        if deleted != true && next.ver >= revision { annotations = next.value }
+    }
+
     /// Counts a reply in the thread that this message begins.
     mutating func count(reply: API.Entry, me: String) {
         var next = answers ?? API.EntryAnswers()
@@ -45,6 +49,12 @@ extension API.Entry {
         }
         reactions = (reactions ?? [:]).merging([emoji: isOn ? 1 : -1], uniquingKeysWith: +).filter { $1 > 0 }
     }
+}
+
+/// The annotations of a message, as a tally announces them. `ver` is the revision that they describe.
+struct Annotations: Decodable {
+    let ver: Int
+    let value: [String: JSON]?
 }
 
 /// A message with all changes up to the entry `asOf`. It is a class, so that a copy of a long list is cheap.

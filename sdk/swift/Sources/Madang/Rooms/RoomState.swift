@@ -99,6 +99,9 @@ final class RoomState {
         case "rooms/msg": event.entry.map(receive)
         case "rooms/tally":
             if let counts: [String: Int] = try? event.json["cheer"].decode() { cheers.yield(counts) }
+            if let all: [Int: Annotations] = try? event.json["annotations"].decode() {
+                for timeline in timelines { timeline.annotate(all) }
+            }
             guard let totals: [Int: [String: Int]] = try? event.json["reactions"].decode() else { return }
             for timeline in timelines { timeline.setReactions(totals) }
         case "rooms/presence": occupancy.applyPresence(event.json)

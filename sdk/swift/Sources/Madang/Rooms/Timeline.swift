@@ -112,6 +112,11 @@ final class Timeline {
         needsPage = true  // A sync would count these reactions again.
     }
 
+    func annotate(_ all: [Int: Annotations]) {
+        for (seq, annotations) in all { list.change(seq) { $0.annotate(annotations) } }
+        needsPage = true  // A sync returns no annotations.
+    }
+
     func markThread(_ root: Int, readUpTo seq: Int) {
         list.markThread(root, readUpTo: seq)
         if loading.isBusy { list.uncounted.insert(root) }  // A page that is on its way may lack the mark.

@@ -1,5 +1,6 @@
 package madang
 
+import kotlinx.serialization.Serializable
 import kotlinx.serialization.json.JsonElement
 import kotlinx.serialization.json.JsonObject
 import madang.api.Entry
@@ -114,6 +115,13 @@ internal fun Entry.changedBy(change: Entry, me: String): Entry = when (change.ty
 
     else -> this
 }
+
+/** The annotations of a message, as a tally announces them. [ver] is the revision that they describe. */
+@Serializable
+internal class Annotations(val ver: Long, val value: Map<String, JsonElement>? = null)
+
+internal fun Entry.annotated(next: Annotations): Entry =
+    if (deleted == true || next.ver < revision) this else copy(annotations = next.value)
 
 private fun Entry.reacted(emoji: String, isOn: Boolean, isMine: Boolean): Entry {
     val own = mine.orEmpty()

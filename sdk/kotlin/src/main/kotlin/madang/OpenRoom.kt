@@ -95,6 +95,7 @@ internal class OpenRoom(val id: String, val timeline: Timeline, val readers: Rea
 
     private fun tallied(tally: JsonObject) {
         tally["reactions"]?.let { all -> timelines.forEach { it.tallied(all.decode()) } }
+        tally["annotations"]?.let { all -> timelines.forEach { it.annotated(all.decode()) } }
         tally["cheer"]?.let { cheers.tryEmit(it.decode()) }
     }
 

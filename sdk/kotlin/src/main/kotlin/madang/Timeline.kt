@@ -236,6 +236,11 @@ internal open class Timeline(
         needsPage = true // sync would count these reactions again
     }
 
+    fun annotated(all: Map<Long, Annotations>) {
+        for ((seq, annotations) in all) change(seq) { row -> row.entry.annotated(annotations) }
+        needsPage = true // sync returns no annotations
+    }
+
     private fun change(seq: Long?, to: (Row) -> Entry) {
         rows[seq ?: 0]?.let { rows[it.entry.seq] = it.copy(entry = to(it)) }
     }

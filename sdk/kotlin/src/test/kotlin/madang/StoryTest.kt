@@ -73,7 +73,8 @@ class StoryTest {
             val entries = recorded.at("entries").jsonArray.sortedBy { it.number("seq") } // A replay brings older ones later.
             for (entry in entries) deliver("rooms/$id/msg/${entry.string("type")}", entry)
             for (event in story.at("events").jsonArray) {
-                if (event.string("topic") == "chat/me/threads") deliver("me/threads", event.at("payload"))
+                val topic = event.string("topic").orEmpty().removePrefix("chat/")
+                if (topic == "me/threads" || topic == "rooms/$id/tally") deliver(topic, event.at("payload"))
             }
 
             val first = Json.decodeFromJsonElement<List<Entry>>(recorded.at("entries")).minOf { it.seq }
