@@ -52,6 +52,10 @@ const playLive = (id, room) => play({ [id]: room }, true, async (chat, client) =
     await settle()
     appeared.push(Object.values(viewsOf(chat.room(id))).flat().find(({ seq }) => seq === entry.seq))
   }
+  for (const { topic, payload } of story.events) {
+    if (topic === `chat/rooms/${id}/tally`) client.deliver(topic, payload)
+  }
+  await settle()
   return { ...viewsOf(chat.room(id)), appeared }
 })
 
