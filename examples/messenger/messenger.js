@@ -66,7 +66,7 @@ function connect({ user = '', password = '' }) {
   client = mqtt.connect('ws://127.0.0.1:8080/mqtt', { protocolVersion: 5, ...login, ...session, ...retries })
   client.on('connect', ({ sessionPresent }) => {
     find('#status').textContent = me || 'Guest'
-    find('#login').hidden = true
+    for (const part of ['#login', 'main']) find(part).hidden = part === '#login'
     if (sessionPresent) return loadHistory() // The session has kept the subscriptions, and delivers what was missed.
     client.subscribe(['chat/me/reply', 'chat/me/error', ...(me ? ['chat/me/changes', 'chat/users/+/presence'] : [])])
     open()
